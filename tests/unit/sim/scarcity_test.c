@@ -152,6 +152,11 @@ static void test_a_read_of_the_log_without_memory_holds_no_segment(void **state)
 
 static uint64_t seed;
 
+static void note_stop(void *has_stopped, const struct fl_sim_event *event)
+{
+    *(bool *)has_stopped |= strstr(event->text, "is out of service: memory ran out") != NULL;
+}
+
 /* A node that has stopped for want of memory is no failure of the others, but they may be too few; nor is the
  * one command that is refused for it. */
 static void live_as_servers(uint64_t k)
@@ -163,9 +168,12 @@ static void live_as_servers(uint64_t k)
     fl_sim_options_init(&options);
     options.seed = seed;
     options.mode = FL_SIM_SERVERS;
+    bool has_stopped = false;
+    options.tell = note_stop;
+    options.tell_context = &has_stopped;
     fl_sim_run(&options, &result);
     static const char *const follow[] = {"V1", "V12", "V13", "V14", "S1"};
-    bool is_followed = false;
+    bool is_followed = has_stopped && strcmp(result.rule, "A6") == 0;
     for (size_t n = 0; n < sizeof follow / sizeof *follow; n++)
         is_followed |= k > 0 && strcmp(result.rule, follow[n]) == 0;
     if (result.failed && !is_followed)
