@@ -73,6 +73,9 @@ WHEN(node->succession != FL_SUCCESSION_NONE)
     NODE(char[24], succession_word, "succession", succession_words[node->succession])
 /* With a list of members: why the node is not a member yet, or does not serve its restored data. */
 NODE(char[512], waiting, "waiting", overview->waiting)
+/* Before it serves, the node asks other nodes whether a second cluster exists. */
+WHEN(node->is_asking)
+    NODE(bool, is_asking, "asking", true)
 /* The entry at which the node has stopped; 0: none. */
 NODE(uint64_t, fatal, "fatal", node->fatal)
 NODE(bool, fatal_was_applied, "fatal_was_applied", node->fatal_was_applied)
@@ -198,6 +201,9 @@ VITAL(bool, has_lost_files, "files_deleted", node->disk_error == FL_ENOENT || no
 VITAL(bool, has_files_back, "files_returned", node->disk_error == FL_ESTALE)
 /* By how much slow disks extend the deadlines of requests at present. */
 VITAL(uint64_t, deadline_extension_us, "deadline_extension_us", overview->deadline_extension_us)
+/* A read has just timed out, or has waited for half of its time. */
+WHEN(node->read_delay != FL_READ_NOT_DELAYED)
+    VITAL(bool, has_late_requests, "requests_late", true)
 VITAL(uint64_t, commit_p99_us, "commit_p99_us", percentile(&node->commit_time, 99))
 VITAL(uint64_t, log_used, "log_used", node->log_used)
 VITAL(uint64_t, log_max, "log_max", overview->log_max)

@@ -21,7 +21,7 @@ async function full(site) {
     await fill(site, await site.leader(), (answer) => answer.includes('FL3005'), value);
   const verdict = /the disks? of n\d(, n\d)* (is|are) full, writes are refused/;
   await site.paste(await site.expect(5, verdict, 'status'), 'doctor', { code: 5 });
-  await site.finding(4018, /(is|are) full[^]*free space on the disk/);
+  await site.finding(4018, /(is|are) full[^]*free space on that disk/);
   for (const name of site.asked) site.mend(name, 'full');
   await site.healthy(4018);
 }
@@ -293,7 +293,7 @@ async function returnedFiles(site) {
   await site.answer('n1', 'set', 'key', 'acknowledged');
   renameSync(site.path('n1'), site.path('moved'));
   const late = await site.cli('n1', 'set', 'late', 'acknowledged'); // It fails if the node has noticed the move.
-  await site.finding(4008, /n1 is damaged[^]*put that back[^]*serves again by itself[^]*only if[^]*gone for good/);
+  await site.finding(4008, /n1 is damaged[^]*put the files back[^]*serves again by itself[^]*only if[^]*gone for good/);
   renameSync(site.path('moved'), site.path('n1'));
   await site.healthy(4008);
   assert.match(await site.answer('n1', 'get', 'key'), /acknowledged/);

@@ -10,6 +10,8 @@ import { until } from './until.mjs';
 const NETWORK = /network|firewall|FL4016|FL4017/;
 const DISKS = /FL4008|FL4018|FL4025|FL4043/;
 
+const SMALL_PACKETS = 0; // In place of a delay: a connection stalls at its first large packet.
+
 const disk = (fault, value) => ({ site, name }) => site.fault(name, fault, value);
 const pair = (...names) => `(${names.join(' and ')}|${names.reverse().join(' and ')})`;
 const unreachable = (name, other) => `${pair(name, other)} do not reach each other`;
@@ -54,9 +56,10 @@ async function relayPeers(site) {
   for (const from of site.asked) {
     const routes = [];
     for (const to of site.asked.filter((name) => name !== from)) {
-      const server = await relay(0, site.peer(to), (bytes, { isRequest }) => {
+      const server = await relay(0, site.peer(to), (bytes, { link, isRequest }) => {
         const delayMs = delays.get(isRequest ? `${from}>${to}` : `${to}>${from}`);
         if (delayMs === Infinity) return null;
+        if (delayMs === SMALL_PACKETS) link.isSilent ||= bytes.length > 8000;
         return delayMs ? sleep(delayMs, bytes) : bytes;
       });
       routes.push(`${site.peer(to)}=127.0.0.1:${server.address().port}`);
@@ -68,6 +71,11 @@ async function relayPeers(site) {
 
 const dropOneWay = ({ delays, name, other }) => delays.set(`${name}>${other}`, Infinity);
 const breakLink = ({ delays, name, other }) => dropOneWay({ delays, name, other }).set(`${other}>${name}`, Infinity);
+
+async function lowerMtu({ site, delays, name, other }) {
+  delays.set(`${await site.leader()}>${name}`, SMALL_PACKETS);
+  await site.writeLarge(other, 1);
+}
 
 // Whichever node leads, one of its links is slow.
 function slowLinks({ site, delays, name }) {
@@ -102,6 +110,7 @@ export const FAULTS = [
   ['a small disk', ONE, shrinkDisk, enlargeDisk, 4025, (name) => `the disk of ${name} has no space`, NETWORK],
   ['a broken link', ONE, breakLink, mendLinks, 4017, unreachable, DISKS],
   ['a one-way link', ONE, dropOneWay, mendLinks, 4017, unreachable, DISKS],
+  ['a wrong MTU', ['a follower'], lowerMtu, mendLinks, 4017, (name) => `${pair(name, 'n\\d')} keep losing`, DISKS],
   ['slow links', ONE, slowLinks, mendLinks, 4016, (name) => `the link between ${pair(name, 'n\\d')} is slow`, DISKS],
   ['a dead process', ONE, ({ site, name }) => site.stop(name), startAgain, 4001, (name) => `${name} does not answer`,
     DISKS],

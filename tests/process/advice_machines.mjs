@@ -7,7 +7,7 @@ import { until } from './until.mjs';
 async function clocks(site) {
   await site.found();
   site.fault('n2', 'clock', 60);
-  await site.expect(0, /clocks: n2 is .* ahead of[^]*time server/, 'status');
+  await site.expect(0, /n2 is ahead of[^]*time server/, 'status');
   await site.finding(4004, /n2 is ahead of[^]*time server/);
   site.mend('n2', 'clock');
   await site.healthy(4004);

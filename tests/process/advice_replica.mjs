@@ -91,5 +91,5 @@ export const situations = [
     run: (site) => blockApply(site, 4029, /waiting for the application's apply\(\)/) },
   { name: 'a quarantined member has a full disk', codes: [4020], run: quarantinedWithFullDisk },
   ...FAULTS.flatMap((fault) => fault[1].map((place, k, places) =>
-    ({ ...situationOf(fault, place), isLong: k !== Math.min(1, places.length - 1) }))),
+    ({ ...situationOf(fault, place), isLong: k !== Math.min(1, places.length - 1) || /MTU/.test(fault[0]) }))),
 ].map((situation) => ({ ...situation, Site: ReplicaSite }));

@@ -130,7 +130,7 @@ static inline void assert_fits_embedded(const char *text)
                                         "CONFIG",
                                         "automatically"};
     for (size_t k = 0; k < sizeof words / sizeof words[0]; k++)
-        if (strstr(text, words[k]) != NULL && strstr(text, "notices automatically") == NULL)
+        if (strstr(text, words[k]) != NULL)
             fail_msg("the advice for an embedded node has \"%s\": %s", words[k], text);
 }
 

@@ -1,4 +1,4 @@
-/* causes.c - explains a symptom by the other findings, and by nothing else. */
+/* causes.c - explains a symptom by the findings of earlier rules, and by nothing else. */
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
@@ -6,51 +6,41 @@
 static bool is_cause(const struct fl__finding *finding)
 {
     const uint32_t code = finding->code;
-    return (finding->gravity == FL__PROBLEM && code != FL__CODE_UNAVAILABLE) || code == FL__CODE_SLOW_DISK ||
-           code == FL__CODE_LITTLE_ROOM || code == FL__CODE_CUT_LINK || code == FL__CODE_SHORT_TIMEOUT ||
-           code == FL__CODE_LONG_ENTRY || code == FL__CODE_RESTARTS;
+    return finding->gravity == FL__PROBLEM || code == FL__CODE_SLOW_DISK || code == FL__CODE_LITTLE_ROOM ||
+           code == FL__CODE_CUT_LINK || code == FL__CODE_SHORT_TIMEOUT || code == FL__CODE_LONG_ENTRY ||
+           code == FL__CODE_RESTARTS;
 }
 
-static void collect(struct fl__findings *out, bool takes_problems)
+bool fl__findings_include(const struct fl__findings *out, uint32_t code, uint32_t nodes)
 {
-    for (const struct fl__finding *finding = out->list; finding < out->list + out->count; finding++) {
-        if (!is_cause(finding) || (finding->gravity == FL__PROBLEM) != takes_problems)
-            continue;
-        struct fl__known_cause *cause = &out->causes[out->cause_count++];
-        *cause = (struct fl__known_cause){.code = finding->code, .nodes = finding->nodes};
-        snprintf(cause->title, sizeof cause->title, "%.*s", (int)sizeof cause->title - 1, finding->title);
-    }
+    for (unsigned k = 0; k < out->count; k++)
+        if (out->list[k].code == code && (out->list[k].nodes & nodes) == nodes)
+            return true;
+    return false;
 }
 
 /* A problem, such as a callback that hangs, comes before a warning, such as a slow disk. */
-void fl__causes_collect(struct fl__findings *out)
+bool fl__causes_refer(struct fl__findings *out, uint32_t nodes)
 {
-    collect(out, true);
-    collect(out, false);
-}
-
-bool fl__causes_include(const struct fl__findings *out, uint32_t code)
-{
-    for (unsigned k = 0; k < out->cause_count; k++)
-        if (out->causes[k].code == code)
-            return true;
-    return false;
+    uint32_t said = 0; /* The findings with one code follow each other, and one of them stands for all. */
+    for (enum fl__gravity gravity = FL__PROBLEM; gravity < FL__HINT; gravity++) {
+        for (const struct fl__finding *cause = out->list; cause < out->list + out->count; cause++) {
+            if (cause->gravity != gravity || !is_cause(cause) || cause->code == said ||
+                cause->code == out->last->code || (cause->nodes & nodes) != nodes)
+                continue;
+            said = cause->code;
+            fl__finding_say(out, "do", "follow FL%u: %s", (unsigned)said, cause->title);
+        }
+    }
+    return said != 0;
 }
 
 void fl__causes_say(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view)
 {
     const bool has_failure = view != NULL && view->snapshot_failure[0] != '\0';
-    uint32_t said = 0; /* The findings of one rule follow each other, and one of them stands for all. */
     if (has_failure)
         fl__finding_say(out, "now", "it %s", view->snapshot_failure);
-    for (const struct fl__known_cause *cause = out->causes; cause < out->causes + out->cause_count; cause++) {
-        if (cause->code == said || cause->code == out->list[out->count - 1].code ||
-            (view != NULL && !(cause->nodes >> (view - exam->survey.views) & 1)))
-            continue;
-        said = cause->code;
-        fl__finding_say(out, "do", "follow FL%u: %s", (unsigned)said, cause->title);
-    }
-    if (said != 0)
+    if (fl__causes_refer(out, out->subject))
         return;
     if (!has_failure)
         fl__finding_say(out, "cause", "unknown: no fault of a disk, a link or a callback is reported");

@@ -7,11 +7,7 @@
  * It asks each node how it is (survey.c) and for its events, looks for the keys in which members differ
  * (divergence.c), and leaves the judging to rules.c.
  *
- * The JSON form is one object:
- *     healthy    false if there is a problem or a warning
- *     verdict    as in `status`
- *     findings   array of {gravity ("problem", "warning", "hint"), code ("FL4001"), title,
- *                facts: array of {label, text}} */
+ * docs/reference/json-output.md specifies the JSON form. */
 #include "cli/doctor/doctor.h"
 
 #include "cli/common/advice.h"
@@ -41,25 +37,27 @@ static const char *const words[] = {
 
 /* -------------------------------------------------------------------------------- what they lived through */
 
-static void count_event(struct fl__view *view, const char *line)
+static void count_event(const struct fl__survey *survey, struct fl__view *view, const char *line)
 {
     struct fl__vitals *vitals = &view->vitals;
     cJSON *json = fl__json_parse(line);
     const char *event = fl__json_string(json, "event");
-    if (fl__json_integer(json, "wall_us") + FL__RECENT_US >= vitals->wall_us) {
+    const uint64_t age_us = fl__vitals_age_us(vitals, fl__json_integer(json, "wall_us"));
+    const struct fl__view *peer = fl__member_find(survey, fl__json_string(json, "peer"));
+    /* A connection to an earlier process of the peer says nothing about the link. */
+    if (strcmp(event, "disconnected") == 0 && peer != NULL && age_us < peer->vitals.uptime_us &&
+        age_us < FL__RECENT_TIMEOUTS * vitals->election_timeout_us) {
+        struct fl__link_fault *link = &vitals->faults[peer - survey->views];
+        link->breaks++;
+        fl__json_copy_string(json, "text", link->last_break, sizeof link->last_break);
+    }
+    if (age_us <= FL__RECENT_US) {
         vitals->elections += strcmp(event, "candidate") == 0;
         vitals->slow_disks += strcmp(event, "slow-disk") == 0;
         vitals->quorums_lost += strcmp(event, "quorum-lost") == 0;
     }
     fl__older_status_note_event(view, json);
     cJSON_Delete(json);
-}
-
-static void count_events(struct fl__view *view, const struct fl__answer *answer)
-{
-    for (size_t k = 4; fl__part_holds(answer, 0, "$:*") && k < answer->part_count; k++)
-        if (answer->parts[k].kind == '$')
-            count_event(view, fl__text_at(answer, k));
 }
 
 static void ask_for_events(struct fl__exam *exam, const struct fl__asker *asker)
@@ -75,8 +73,12 @@ static void ask_for_events(struct fl__exam *exam, const struct fl__asker *asker)
         nodes[count++] = i;
     }
     fl__ask_all(asker, asks, count);
-    for (unsigned k = 0; k < count; k++)
-        count_events(&exam->survey.views[nodes[k]], &asks[k].talk.answer);
+    for (unsigned k = 0; k < count; k++) {
+        const struct fl__answer *answer = &asks[k].talk.answer;
+        for (size_t part = 4; fl__part_holds(answer, 0, "$:*") && part < answer->part_count; part++)
+            if (answer->parts[part].kind == '$')
+                count_event(survey, &exam->survey.views[nodes[k]], fl__text_at(answer, part));
+    }
     fl__ask_release(asks, count);
 }
 

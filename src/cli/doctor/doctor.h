@@ -1,9 +1,10 @@
 /* doctor.h - the rules of `fairlead doctor`: what they look at, and what they find.
  *
  * The verb asks the nodes and fills a struct fl__exam. Each rule is a function that reads the exam and adds
- * findings, or none. A rule asks no node and prints nothing, so a test can give it any cluster. `status` uses
- * some of the rules' conditions too.
+ * findings, or none. A rule asks no node and prints nothing, so a test can give it any cluster. `status`
+ * prints some of the findings too.
  *
+ * A finding states what a node has reported or this command has seen, and no effect that neither has.
  * A rule about a symptom, such as a lag or a missing leader, infers no cause. It refers to the findings about
  * what the nodes have reported, or says that the cause is unknown: see causes.c. */
 #ifndef FL_CLI_DOCTOR_DOCTOR_H
@@ -37,13 +38,10 @@ struct fl__finding {
 struct fl__findings {
     struct fl__finding list[FL__FINDINGS_MAX];
     unsigned count;
-    bool is_cut; /* There were more. */
-    /* The findings that can explain a symptom, from an earlier pass of the rules. */
-    struct fl__known_cause {
-        uint32_t code, nodes;
-        char title[200];
-    } causes[FL__FINDINGS_MAX];
-    unsigned cause_count;
+    bool is_cut;           /* There were more. */
+    unsigned urgent_count; /* So many stay at the head of the list. The others are sorted by their codes. */
+    struct fl__finding *last; /* The one that was added last. */
+    uint32_t subject;         /* The view that the running rule examines, as a bit; 0: the cluster. */
 };
 
 /* What the rules look at. */
@@ -63,22 +61,23 @@ struct fl__exam {
 /* The last stretch of time in which elections are counted. */
 #define FL__RECENT_US ((uint64_t)300 * 1000000)
 
+#define FL__RECENT_TIMEOUTS 30 /* The same for lost connections, in election time-outs. */
+
 /* A rule is about the whole cluster, or is applied to each node, also to those that do not answer. */
 typedef void fl__cluster_rule(const struct fl__exam *exam, struct fl__findings *out);
 typedef void fl__node_rule(const struct fl__exam *exam, const struct fl__view *view,
                            struct fl__findings *out);
 
-/* Applies every rule, in the order of their codes. */
 void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out);
+/* Whether a finding says why this node does not follow the leader. */
+bool fl__rules_explain_absence(const struct fl__survey *survey, const struct fl__view *view);
 /* The round trip from the leader to this node, if their link is slow; otherwise 0. */
 uint64_t fl__link_delay_us(const struct fl__survey *survey, const struct fl__view *view);
-/* "expires in 12 days", if a node's certificate does so soon, by its own clock. */
-bool fl__certificate_says(const struct fl__view *view, char *out, size_t size);
 bool fl__certificate_has_expired(const struct fl__view *view); /* By its own clock, or by our handshake. */
 
 /* ---------------------------------------------------------------------------------------------- a finding */
 
-/* Adds a finding with this title, if there is room. */
+/* Adds a finding with this title, if there is room. A rule about the cluster continues one of that title. */
 void fl__finding_add(struct fl__findings *out, enum fl__gravity gravity, uint32_t code, const char *format,
                      ...) __attribute__((format(printf, 4, 5)));
 /* Adds a fact or a remedy to the last finding. An empty label stands for that of the line above. */
@@ -88,10 +87,10 @@ const char *fl__view_name(const struct fl__view *view); /* Its address, where th
 
 /* -------------------------------------------------------------------------------------- causes (causes.c) */
 
-void fl__causes_collect(struct fl__findings *out);
-bool fl__causes_include(const struct fl__findings *out, uint32_t code);
-/* Adds to the last finding a reference to each cause on this node, or on any if `view` is NULL. Without one,
- * it adds that the cause is unknown, and what is known. */
+bool fl__findings_include(const struct fl__findings *out, uint32_t code, uint32_t nodes); /* 0: any nodes. */
+/* Adds to the last finding a reference to each cause on these nodes. False: there is none. */
+bool fl__causes_refer(struct fl__findings *out, uint32_t nodes);
+/* The same for the rule's subject. Without a cause, it adds that the cause is unknown, and what is known. */
 void fl__causes_say(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view);
 
 /* --------------------------------------------------------------- members that are absent (rules_absent.c) */
@@ -125,8 +124,6 @@ fl__node_rule fl__rules_refusal_files;
 void fl__rules_refusal_say_accident(struct fl__findings *out, const char *label);
 /* Whether FL4032 tells the operator to change something on this node. */
 bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__view *view);
-/* What FL4033 says about the node, as words that follow its name; NULL: nothing. */
-const char *fl__certificate_trouble(const struct fl__view *view);
 
 /* -------------------------------------------------------------------------------- memory (rules_memory.c) */
 
@@ -170,7 +167,7 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out);
 
 /* ----------------------------------------------------------------------------------- disks (rules_disk.c) */
 
-fl__node_rule fl__rules_disk_full;
+fl__cluster_rule fl__rules_disk_full;
 fl__node_rule fl__rules_disk_damaged;
 fl__node_rule fl__rules_disk_lost;
 fl__node_rule fl__rules_disk_room;
@@ -179,19 +176,19 @@ fl__cluster_rule fl__rules_disk_terms;
 uint64_t fl__vitals_age_us(const struct fl__vitals *vitals, uint64_t wall_us);
 /* Whether the node found damage since it last read everything. */
 bool fl__disk_had_damage(const struct fl__vitals *vitals);
-/* Whether the node lacked in the last days what it had acknowledged. */
-bool fl__disk_has_lost(const struct fl__view *view);
 
 /* -------------------------------------------------------------------- the state machine (rules_machine.c) */
 
 fl__node_rule fl__rules_machine_fails;
 fl__node_rule fl__rules_machine_results;
-fl__node_rule fl__rules_machine_overruled;
+fl__node_rule fl__rules_machine_history;
 
-/* --------------------------------------------------------------------- slow and hung disks (rules_sync.c) */
+/* --------------------------------------------------------- reported faults (rules_faults.c, rules_sync.c) */
 
-fl__node_rule fl__rules_sync_slow;
-fl__node_rule fl__rules_sync_hung;
+fl__node_rule fl__rules_faults, fl__rules_faults_lag, fl__rules_sync_slow;
+/* Adds to the last finding what the fault forbids, and its remedy. */
+void fl__rules_faults_say(struct fl__findings *out, const struct fl__view *view,
+                          const struct fl__fault_row *row);
 
 /* ------------------------------------------------------------- different histories (rules_log_mismatch.c) */
 

@@ -13,8 +13,6 @@
 #include <string.h>
 
 #define TEXT_COLUMNS 120
-#define NEWER_PROGRAM "if a newer version of your program can apply the entry, start that, and skip nothing"
-#define MORE_MEMORY "restart the stopped nodes with more memory (ulimit, cgroup)"
 
 static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 {
@@ -93,52 +91,38 @@ void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker 
     }
 }
 
-void fl__fatal_entry_print(const struct fl__survey *survey, const char *program, const char *options,
-                           FILE *out)
+static void say_remedy(const struct fl__exam *exam, const struct fl__fatal_entry *entry,
+                       struct fl__findings *out)
 {
-    struct fl__fatal_entry entry;
-    const fl_index index = fl__fatal_entry_next(survey);
-    if (index == 0)
-        return;
-    fl__fatal_entry_find(survey, index, &entry);
-    const char *text = fl__fatal_entry_text(survey, index);
-    if (text[0] != '\0')
-        fprintf(out, "  entry %" PRIu64 " is: %s\n", index, text);
-    if (entry.is_difference) {
-        fprintf(out, "  " FL__OTHER_RESULTS "\n");
-        fprintf(out, "  start a corrected program; for other remedies, use %s doctor%s\n", program, options);
-        return;
-    }
-    if (entry.lacks_memory) {
-        fprintf(out, "  memory has run out: " MORE_MEMORY "\n");
-        fprintf(out, "  if they stay stopped, use %s skip %" PRIu64 " --retry%s\n", program, index, options);
+    char skip[FL__WORD_SIZE + 32];
+    const char *options = exam->options;
+    const bool has_copy = entry->passed[0] != '\0';
+    snprintf(skip, sizeof skip, "%s skip %" PRIu64, exam->program, entry->index);
+    if (entry->is_difference) {
+        fl__finding_say(out, "now", FL__OTHER_RESULTS);
+        fl__finding_say(out, "do", "start a corrected program on %s, with the same data", entry->stopped);
+        if (has_copy)
+            fl__finding_say(out, "or", "copy the state of %s: %s%s", entry->passed, skip, options);
+        fl__finding_say(out, "or", "if the change is intended: %s --accept%s", skip, options);
         return;
     }
-    if (fl__embedded_find(survey) != NULL)
-        fprintf(out, "  " NEWER_PROGRAM "\n");
-    if (entry.had_applied[0] != '\0' && entry.passed[0] == '\0') {
-        fprintf(out,
-                "  %s may have applied it before a restart, so skipping it may lose an acknowledged write\n",
-                entry.had_applied);
-        fprintf(out, "  to try it again, use %s skip %" PRIu64 " --retry%s\n", program, index, options);
-        return;
+    if (has_copy)
+        fl__finding_say(out, "now", "%s applied it, so no write needs to be lost", entry->passed);
+    if (fl__embedded_find(&exam->survey) != NULL)
+        fl__finding_say(out, "do", "if a newer version of your program can apply it, start that instead");
+    if (entry->lacks_memory) {
+        fl__finding_say(out, "do", "restart the stopped nodes with more memory (ulimit, cgroup)");
+        fl__finding_say(out, "", "if they stay stopped: %s --retry%s", skip, options);
+        fl__finding_say(out, "or", "if there is no more memory%s: %s%s",
+                        has_copy ? "" : ", discard the write", skip, options);
+    } else if (entry->had_applied[0] != '\0' && !has_copy) {
+        fl__finding_say(out, "do", "%s may have applied it before a restart, so retry: %s --retry%s",
+                        entry->had_applied, skip, options);
+        fl__finding_say(out, "or", "skip it, which may lose an acknowledged write: %s%s", skip, options);
+    } else {
+        fl__finding_say(out, "do", "to get past it: %s%s", skip, options);
+        fl__finding_say(out, "", "if the nodes were killed or lacked memory: %s --retry%s", skip, options);
     }
-    fprintf(out, "  to get past it, use %s skip %" PRIu64 "%s\n", program, index, options);
-    fprintf(out, "  if the nodes were only killed or lacked memory, use %s skip %" PRIu64 " --retry%s\n",
-            program, index, options);
-}
-
-static void say_difference(const struct fl__exam *exam, const struct fl__fatal_entry *entry,
-                           struct fl__findings *out)
-{
-    fl__finding_say(out, "now", FL__OTHER_RESULTS);
-    fl__finding_say(out, "do", "start a corrected program on %s, with the same data directory",
-                    entry->stopped);
-    if (entry->passed[0] != '\0')
-        fl__finding_say(out, "", "or copy the state of %s: %s skip %" PRIu64 "%s", entry->passed,
-                        exam->program, entry->index, exam->options);
-    fl__finding_say(out, "", "or, if the change is intended: %s skip %" PRIu64 " --accept%s", exam->program,
-                    entry->index, exam->options);
 }
 
 void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *out)
@@ -151,35 +135,17 @@ void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *o
     const char *text = fl__fatal_entry_text(&exam->survey, index);
     fl__finding_add(out, FL__PROBLEM, FL__CODE_STOPPED_AT_ENTRY, "entry %" PRIu64 " cannot be applied on %s",
                     index, entry.stopped);
-    if (text[0] != '\0')
-        fl__finding_say(out, "entry", "%s", text);
     for (unsigned i = 0; i < exam->survey.count; i++) {
         const struct fl__view *view = &exam->survey.views[i];
         if (view->fatal == 0)
             continue;
+        out->last->nodes |= 1u << i;
         fl__finding_say(out, "now", "%s: %.*s", fl__view_name(view), (int)strcspn(view->damage, ";"),
                         view->damage);
         if (view->fatal_is_difference && strstr(view->damage, view->results_detail) == NULL)
             fl__finding_say(out, "", "%s: %s", fl__view_name(view), view->results_detail);
     }
-    if (entry.is_difference) {
-        say_difference(exam, &entry, out);
-        return;
-    }
-    if (entry.passed[0] != '\0')
-        fl__finding_say(out, "", "%s applied it, so no write needs to be lost", entry.passed);
-    if (entry.lacks_memory) {
-        fl__finding_say(out, "do", MORE_MEMORY);
-        fl__finding_say(out, "", "if they stay stopped: %s skip %" PRIu64 " --retry%s", exam->program, index,
-                        exam->options);
-        fl__finding_say(out, "", "or, if there is no more memory%s: %s skip %" PRIu64 "%s",
-                        entry.passed[0] == '\0' ? ", discard the write" : "", exam->program, index,
-                        exam->options);
-        return;
-    }
-    if (fl__embedded_find(&exam->survey) != NULL)
-        fl__finding_say(out, "do", NEWER_PROGRAM);
-    fl__finding_say(out, "do", "%s skip %" PRIu64 "%s", exam->program, index, exam->options);
-    fl__finding_say(out, "", "or, if the nodes were killed or lacked memory: %s skip %" PRIu64 " --retry%s",
-                    exam->program, index, exam->options);
+    if (text[0] != '\0')
+        fl__finding_say(out, "entry", "it is: %s", text);
+    say_remedy(exam, &entry, out);
 }

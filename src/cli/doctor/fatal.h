@@ -8,8 +8,6 @@
 
 #include <fairlead/node.h>
 
-#include <stdio.h>
-
 struct fl__asker;
 struct fl__exam;
 struct fl__findings;
@@ -42,9 +40,6 @@ fl_index fl__fatal_entry_next(const struct fl__survey *survey);
 void fl__fatal_entry_describe(struct fl__survey *survey, const struct fl__asker *asker);
 /* What the members that have stopped at the entry say it is; empty: they did not say. */
 const char *fl__fatal_entry_text(const struct fl__survey *survey, fl_index index);
-/* The lines of `status` and `up`: the entry, and the ways past it. `options`: see fl__advice_cluster(). */
-void fl__fatal_entry_print(const struct fl__survey *survey, const char *program, const char *options,
-                           FILE *out);
 /* The rule of `doctor`. */
 void fl__fatal_entry_examine(const struct fl__exam *exam, struct fl__findings *out);
 

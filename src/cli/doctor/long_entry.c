@@ -8,10 +8,6 @@
 
 #include <inttypes.h>
 
-/* FAIRLEAD LOG waits for the entry, so the server writes the entry's text into its own log. */
-#define SERVER_LOG "to see the entry now, search the output of %s for \"still applying entry %" PRIu64 "\""
-#define LOG_COMMAND "%s log --first %" PRIu64 " --last %" PRIu64 "%s"
-
 char *fl__long_entry_text(const struct fl__view *view, char out[FL__LONG_ENTRY_TEXT_SIZE])
 {
     if (view->applying == 0)
@@ -22,23 +18,6 @@ char *fl__long_entry_text(const struct fl__view *view, char out[FL__LONG_ENTRY_T
         snprintf(out, FL__LONG_ENTRY_TEXT_SIZE, "%.*s has been applying entry %" PRIu64 " for %" PRIu64 " s",
                  FL_NAME_MAX - 1, fl__view_name(view), view->applying, view->applying_us / 1000000);
     return out;
-}
-
-void fl__long_entry_print(const struct fl__survey *survey, const char *program, const char *options,
-                          FILE *out)
-{
-    char text[FL__LONG_ENTRY_TEXT_SIZE];
-    const struct fl__view *first = fl__survey_find_long_entry(survey);
-    if (first == NULL)
-        return;
-    for (unsigned i = 0; i < survey->count; i++)
-        if (fl__survey_has_long_entry(survey, &survey->views[i]))
-            fprintf(out, "  %s\n", fl__long_entry_text(&survey->views[i], text));
-    if (first->applying == 0)
-        return;
-    fprintf(out, "  " SERVER_LOG "\n", fl__view_name(first), first->applying);
-    fprintf(out, "  to see it when it has ended, use " LOG_COMMAND "\n", program, first->applying,
-            first->applying, options);
 }
 
 void fl__long_entry_examine(const struct fl__exam *exam, struct fl__findings *out)
@@ -52,19 +31,21 @@ void fl__long_entry_examine(const struct fl__exam *exam, struct fl__findings *ou
     for (const struct fl__view *view = first; view < survey->views + survey->count; view++) {
         if (!fl__survey_has_long_entry(survey, view))
             continue;
-        out->list[out->count - 1].nodes |= 1u << (view - survey->views);
+        out->last->nodes |= 1u << (view - survey->views);
         if (view != first)
             fl__finding_say(out, "now", "%s", fl__long_entry_text(view, text));
     }
-    fl__finding_say(out, "then", "reads and writes on such a node wait until that ends");
     if (first->applying == 0) {
         fl__finding_say(
             out, "do",
             "find what the callback waits for in a stack trace of the program. The node continues when it returns");
         return;
     }
-    fl__finding_say(out, "do", SERVER_LOG, fl__view_name(first), first->applying);
-    fl__finding_say(out, "", "to see it when it has ended: " LOG_COMMAND, exam->program, first->applying,
-                    first->applying, exam->options);
+    /* FAIRLEAD LOG waits for the entry, so the server writes the entry's text into its own log. */
+    fl__finding_say(out, "do",
+                    "to see the entry now, search the output of %s for \"still applying entry %" PRIu64 "\"",
+                    first->name, first->applying);
+    fl__finding_say(out, "", "to see it when it has ended: %s log --first %" PRIu64 " --last %" PRIu64 "%s",
+                    exam->program, first->applying, first->applying, exam->options);
     fl__finding_say(out, "", "if it does not end: %s explain FL%d", exam->program, FL__CODE_LONG_ENTRY);
 }

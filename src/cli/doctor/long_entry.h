@@ -5,20 +5,14 @@
 
 #include <fairlead/node.h>
 
-#include <stdio.h>
-
 struct fl__exam;
 struct fl__findings;
-struct fl__survey;
 struct fl__view;
 
 #define FL__LONG_ENTRY_TEXT_SIZE (FL_NAME_MAX + 96)
 
 /* "n1 has been applying entry 5 for 40 s". Returns `out`. */
 char *fl__long_entry_text(const struct fl__view *view, char out[FL__LONG_ENTRY_TEXT_SIZE]);
-/* The lines of `status`. `options` say where the cluster is: see fl__advice_cluster(). */
-void fl__long_entry_print(const struct fl__survey *survey, const char *program, const char *options,
-                          FILE *out);
 /* The rule of `doctor`. */
 void fl__long_entry_examine(const struct fl__exam *exam, struct fl__findings *out);
 

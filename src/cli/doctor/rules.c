@@ -23,6 +23,7 @@ typedef unsigned long long ull;
 
 #define NEARLY_FULL 80           /* Hundredths of a limit. */
 #define ELECTIONS_MANY 4         /* Of all nodes together, lately. */
+#define BREAKS_MANY 3            /* Of one connection, lately. */
 #define CERTIFICATE_DAYS 30      /* Before its end it is told. */
 #define TIMEOUT_ROUND_TRIPS 10   /* An election time-out has room for so many. */
 #define TERM_SYNCS 4             /* Two copies of the term, perhaps after two of an earlier save. */
@@ -34,21 +35,27 @@ void fl__finding_add(struct fl__findings *out, enum fl__gravity gravity, uint32_
                      ...)
 {
     va_list arguments;
+    char title[sizeof out->last->title];
+    va_start(arguments, format);
+    vsnprintf(title, sizeof title, format, arguments);
+    va_end(arguments);
+    if (out->count > 0 && out->subject == 0 && strcmp(out->last->title, title) == 0)
+        return;
     out->is_cut = out->count == FL__FINDINGS_MAX;
     if (out->is_cut)
         return;
-    struct fl__finding *added = &out->list[out->count++];
-    *added = (struct fl__finding){.gravity = gravity, .code = code};
-    va_start(arguments, format);
-    vsnprintf(added->title, sizeof added->title, format, arguments);
-    va_end(arguments);
+    for (out->last = &out->list[out->count++];
+         out->last > out->list + out->urgent_count && out->last[-1].code > code; out->last--)
+        out->last[0] = out->last[-1];
+    *out->last = (struct fl__finding){.gravity = gravity, .code = code, .nodes = out->subject};
+    memcpy(out->last->title, title, strlen(title) + 1);
 }
 
 void fl__finding_say(struct fl__findings *out, const char *label, const char *format, ...)
 {
     va_list arguments;
     fl_assert(out->count > 0);
-    struct fl__finding *last = &out->list[out->count - 1];
+    struct fl__finding *last = out->last;
     if (out->is_cut || last->fact_count == FL__FACTS_MAX)
         return;
     const unsigned k = last->fact_count++;
@@ -69,35 +76,41 @@ const char *fl__view_name(const struct fl__view *view)
  * connected. */
 static bool is_kept_apart(const struct fl__survey *survey, const struct fl__view *view)
 {
-    return fl__rules_member_list_waits(view) || (view->damaged && view->fatal == 0 && !view->is_suspended) ||
+    return fl__rules_member_list_waits(view) ||
+           fl__faults_first(fl__view_faults(view) & ~FL__FAULT(LOAD_FAILED), FL__USE_LOG) ||
            fl__absence_is_empty(survey, view) || fl__absence_has_moved(survey, view) ||
            fl__survey_is_gone(survey, view) || fl__rules_refusal_blames(survey, view) ||
            fl__certificate_has_expired(view) || fl__absence_is_restarting(view) ||
            fl__view_has_other_log(view);
 }
 
-static bool has_other_cause(const struct fl__survey *survey, const struct fl__view *view)
+bool fl__rules_explain_absence(const struct fl__survey *survey, const struct fl__view *view)
 {
-    return view->damaged || view->is_suspended || is_kept_apart(survey, view);
+    return fl__faults_first(fl__view_faults(view), FL__SHOW_STATE) || is_kept_apart(survey, view);
 }
 
 /* A new node that the leader reaches, and that has not received the current list of members yet. It cannot
  * name its leader or its connections. */
 static bool is_being_filled(const struct fl__view *view)
 {
-    return view->connected && !view->ready && (!view->founded || !view->voter);
+    return view->connected && fl__view_is_catching_up(view) && (!view->founded || !view->voter);
 }
 
 /* False: the node does not say why it does not reach the other one. */
 static bool say_link_fault(struct fl__findings *out, const struct fl__view *views, unsigned from, unsigned to)
 {
-    const char *error = views[from].vitals.faults[to].dial_error;
+    const struct fl__link_fault *link = &views[from].vitals.faults[to];
+    const char *error = link->dial_error;
     const bool is_silent = views[from].vitals.silent >> to & 1;
     if (error[0] != '\0' || is_silent)
         fl__finding_say(out, "now", "%s %s %s: %s", views[from].name,
                         is_silent ? "is connected to" : "cannot connect to", views[to].name,
                         is_silent ? "nothing arrives" : error);
-    return error[0] != '\0' || is_silent;
+    if (link->breaks > 0)
+        fl__finding_say(out, "now", "%s %s (%u break%s in the last %s)", views[from].name, link->last_break,
+                        link->breaks, link->breaks == 1 ? "" : "s",
+                        FL__TIME_TEXT(FL__RECENT_TIMEOUTS * views[from].vitals.election_timeout_us));
+    return error[0] != '\0' || is_silent || link->breaks > 0;
 }
 
 static void find_cut_links(const struct fl__exam *exam, struct fl__findings *out)
@@ -111,21 +124,25 @@ static void find_cut_links(const struct fl__exam *exam, struct fl__findings *out
                              ((other->vitals.reaches >> a & 1) || is_being_filled(other));
             const bool is_cut_off =
                 (a == survey->leader && !other->is_up) || (b == survey->leader && !one->is_up);
+            const bool breaks =
+                one->vitals.faults[b].breaks >= BREAKS_MANY || other->vitals.faults[a].breaks >= BREAKS_MANY;
             struct fl__peer_refusal refusal;
-            if (!both || (connected && !is_cut_off) || is_kept_apart(survey, one) ||
+            if (!both || (connected && !is_cut_off && !breaks) || is_kept_apart(survey, one) ||
                 is_kept_apart(survey, other) || fl__refusal_between(survey, one, other, &refusal))
                 continue;
-            fl__finding_add(out, is_cut_off ? FL__PROBLEM : FL__WARNING, FL__CODE_CUT_LINK,
-                            "%s and %s do not reach each other", fl__view_name(one), fl__view_name(other));
+            fl__finding_add(out, is_cut_off ? FL__PROBLEM : FL__WARNING, FL__CODE_CUT_LINK, "%s and %s %s",
+                            one->name, other->name,
+                            breaks ? "keep losing their connection" : "do not reach each other");
             fl__finding_say(out, "now", "both answer here. Their peer ports are %s and %s", one->peer,
                             other->peer);
             if (a == survey->leader || b == survey->leader)
-                out->list[out->count - 1].nodes = 1u << (a == survey->leader ? b : a);
+                out->last->nodes = 1u << (a == survey->leader ? b : a);
             const bool is_known = say_link_fault(out, survey->views, a, b);
             if (!say_link_fault(out, survey->views, b, a) && !is_known)
                 fl__finding_say(out, "cause", "unknown: neither reports a failed attempt to connect");
-            fl__finding_say(
-                out, "do", "test a connection to each port from the other machine: names, routes, firewalls");
+            fl__finding_say(out, "do", "test a connection to each port from the other machine: %s",
+                            breaks ? "packet loss, and the MTU (ping -M do -s SIZE)"
+                                   : "names, routes, firewalls");
         }
     }
 }
@@ -143,56 +160,6 @@ static void find_gone(const struct fl__exam *exam, const struct fl__view *view, 
                                    : "see in its log why the leader has not added it");
 }
 
-static void add_deleted_files(const struct fl__exam *exam, const struct fl__view *view,
-                              struct fl__findings *out)
-{
-    const bool are_back = view->vitals.has_files_back;
-    fl__finding_add(out, FL__PROBLEM, FL__CODE_NODE_DAMAGED, "%s is damaged: its files were %s",
-                    fl__view_name(view), are_back ? "missing" : "deleted, moved or overwritten");
-    fl__finding_say(out, "now", "%s", view->damage);
-    if (are_back) {
-        fl__finding_say(out, "do", "if it does not serve again within seconds, read its log, and restart it");
-        return;
-    }
-    fl__finding_say(out, "do", "stop no node yet. Find what changes the files, and save the data:");
-    fl__absence_say_rescue(out, exam, exam->options);
-    fl__finding_say(out, "", "if the files were moved, or a link or a mount is missing, put that back:");
-    fl__finding_say(out, "", "within seconds the node then %s",
-                    view->is_embedded ? "serves again, or says that a restart is enough"
-                                      : "serves again by itself");
-    if (exam->survey.health != FL__UNAVAILABLE)
-        fl__absence_say_rejoin(out, exam, view, "", "if the files are gone for good, ");
-    else
-        fl__finding_say(
-            out, "", "only if a majority's files are gone for good, restore a new cluster from that backup");
-}
-
-static void find_damaged(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
-{
-    if (!view->answers || !view->damaged || view->fatal != 0 || view->is_refused || view->is_suspended ||
-        fl__view_is_quarantined(view) || fl__view_has_other_log(view) ||
-        fl__absence_is_empty(&exam->survey, view) || fl__survey_is_gone(&exam->survey, view))
-        return;
-    if (view->vitals.has_lost_files) {
-        add_deleted_files(exam, view, out);
-        return;
-    }
-    const bool is_disk = view->vitals.has_disk_failed || view->is_data_damaged;
-    fl__finding_add(out, FL__PROBLEM, FL__CODE_NODE_DAMAGED, "%s is %s%s", fl__view_name(view),
-                    is_disk ? "damaged" : "out of service",
-                    view->vitals.has_disk_failed ? ": its disk has failed" : "");
-    fl__finding_say(out, "now", "%s", view->damage);
-    fl__finding_say(out, "do", "keep its data directory. %s",
-                    is_disk ? "Check its disk, and the kernel's messages about that disk"
-                            : "Remove that cause, and restart the node");
-    if (view->vitals.has_disk_failed)
-        fl__finding_say(out, "", "when the disk works again, %s", FL__WORDING(&exam->survey, DISK_WORKS));
-    else if (is_disk)
-        fl__finding_say(out, "", "start all members: the node fetches from them what it lacks");
-    if (is_disk && exam->survey.health != FL__UNAVAILABLE)
-        fl__absence_say_rejoin(out, exam, view, "", "if it stays damaged, ");
-}
-
 static void say_keys(struct fl__findings *out, const struct fl__divergence *difference, bool is_embedded)
 {
     for (unsigned k = 0; k < difference->key_count; k++)
@@ -201,40 +168,6 @@ static void say_keys(struct fl__findings *out, const struct fl__divergence *diff
         fl__finding_say(out, "", "there may be more");
     if (difference->problem[0] != '\0')
         fl__finding_say(out, is_embedded ? "state" : "keys", "%s", difference->problem);
-}
-
-static void find_outvoted(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
-{
-    if (!view->answers || (view->quarantines == 0 && view->outvoted == 0))
-        return;
-    const bool serves = view->is_embedded && !view->damaged;
-    if (view->outvoted != 0) {
-        fl__finding_add(out, FL__PROBLEM, FL__CODE_DIFFERENT, "%s is quarantined", fl__view_name(view));
-        fl__finding_say(out, "now", "its data differs from that of a majority after entry %llu, %s",
-                        (ull)view->outvoted, serves ? "but it still serves" : "so it answers no client");
-    }
-    if (view->outvoted != 0 && serves) {
-        fl__finding_say(
-            out, "do",
-            "let its program call fl_node_resync(), or restart it with fl_node_options.replace_outvoted_state");
-    } else if (view->outvoted != 0) {
-        fl__finding_say(out, "then", "it fetches the majority's data by itself, once another node leads");
-        if (fl__disk_fault(view) != NULL || view->snapshot_failure[0] != '\0')
-            fl__causes_say(out, exam, view);
-        else
-            fl__finding_say(out, "do", "start all members. If this lasts, see why: %s events %s%s",
-                            exam->program, view->name, exam->options);
-    } else {
-        fl__finding_add(out, FL__HINT, FL__CODE_DIFFERENT, "%s was quarantined %llu time%s since its start",
-                        fl__view_name(view), (ull)view->quarantines, view->quarantines == 1 ? "" : "s");
-        fl__finding_say(out, "now",
-                        "a majority had other data, so clients may have read wrong values from this node");
-        fl__finding_say(
-            out, "do",
-            "if its data directory has the file snapshot-outvoted, move that away: it is a backup of the outvoted data");
-    }
-    fl__finding_say(out, "cause", "why its data differed is unknown; %sfaulty memory can do that",
-                    view->is_embedded ? "a program that is not deterministic, another program, or " : "");
 }
 
 static void find_different_states(const struct fl__exam *exam, struct fl__findings *out)
@@ -260,8 +193,7 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
         if (difference->is_in_log)
             fl__finding_say(out, "", "to compare the logs: %s log --diff%s", exam->program, exam->options);
         if (exam->survey.views[difference->other].outvoted != 0)
-            continue; /* find_outvoted() has the advice. */
-        fl__finding_say(out, "then", "the node that is wrong can return wrong data");
+            continue; /* The finding about its quarantine has the advice. */
         if (is_embedded && !difference->is_in_log)
             fl__finding_say(out, "do", "check that your program's writes use no clock and no random numbers");
         const bool needs_replacing = difference->is_in_log || is_embedded;
@@ -281,21 +213,6 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
 
 /* ------------------------------------------------------------------------------------------ who is behind */
 
-static void find_behind(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
-{
-    const struct fl__survey *survey = &exam->survey;
-    uint64_t behind = fl__survey_behind(survey, view);
-    bool is_late = behind >= FL__FAR_BEHIND || (!view->ready && !view->vitals.is_disk_hung);
-    if (!view->answers || !view->is_up || survey->leader == survey->count || !is_late ||
-        has_other_cause(survey, view))
-        return;
-    fl__finding_add(out, FL__WARNING, FL__CODE_BEHIND, "%s is %s", fl__view_name(view),
-                    view->ready ? "far behind the leader" : "not ready");
-    fl__finding_say(out, "now", "it has applied %llu of %llu committed entries; %llu are not on its disk",
-                    (ull)view->applied, (ull)survey->views[survey->leader].commit, (ull)behind);
-    fl__causes_say(out, exam, view);
-}
-
 /* Compared with whoever leads in the highest term. */
 static void find_disagreement(const struct fl__exam *exam, const struct fl__view *view,
                               struct fl__findings *out)
@@ -308,7 +225,7 @@ static void find_disagreement(const struct fl__exam *exam, const struct fl__view
     bool other_members = view->founded && view->vitals.known && leader->vitals.known &&
                          view->vitals.members != leader->vitals.members;
     if (!view->answers || (!other_leader && !other_members) || is_being_filled(view) ||
-        has_other_cause(survey, view))
+        fl__rules_explain_absence(survey, view))
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_DISAGREEMENT,
                     "%s and the leader %s see the cluster differently", fl__view_name(view),
@@ -358,22 +275,7 @@ static void find_upgrade(const struct fl__exam *exam, struct fl__findings *out)
 
 /* ------------------------------------------------------------------------------------------------- clocks */
 
-/* Up to level 1 the log has one clock, which follows that of the leader. */
-static void say_what_clocks_do(struct fl__findings *out, const struct fl__survey *survey)
-{
-    bool has_two = survey->leader < survey->count && survey->views[survey->leader].level > 1;
-    if (fl__embedded_find(survey) != NULL) {
-        fl__finding_say(out, "then", "%s. No data is lost", FL__WORDING(survey, CLOCKS_MATTER));
-        return;
-    }
-    fl__finding_say(
-        out, "then",
-        has_two
-            ? "absolute expiry times follow the clocks of a majority. Relative TTLs do not depend on clocks, "
-              "and no data is lost"
-            : "keys may expire too early or too late. No data is lost. Once the upgrade of the cluster is "
-              "complete, TTLs no longer depend on clocks");
-}
+#define SAME_TIME "let all machines use the same time server (chrony, systemd-timesyncd)"
 
 static void find_clocks(const struct fl__exam *exam, struct fl__findings *out)
 {
@@ -382,21 +284,14 @@ static void find_clocks(const struct fl__exam *exam, struct fl__findings *out)
     if (drift.ahead != NULL) {
         fl__finding_add(out, FL__WARNING, FL__CODE_CLOCKS, "the nodes' clocks are %s apart",
                         FL__TIME_TEXT(drift.apart_us));
-        fl__finding_say(out, "now", "%s is ahead of %s", fl__view_name(drift.ahead),
-                        fl__view_name(drift.behind));
-        say_what_clocks_do(out, &exam->survey);
-        fl__finding_say(out, "do", "let all machines use the same time server (chrony, systemd-timesyncd)");
+        fl__finding_say(out, "now", "%s is ahead of %s", drift.ahead->name, drift.behind->name);
+        fl__finding_say(out, "do", SAME_TIME);
     }
     if (drift.leader != NULL) {
-        fl__finding_add(out, FL__WARNING, FL__CODE_CLOCKS,
-                        "the cluster's wall clock is %s %s the clock of the leader %s",
-                        FL__TIME_TEXT(drift.log_us), drift.is_log_ahead ? "ahead of" : "behind",
-                        fl__view_name(drift.leader));
-        say_what_clocks_do(out, &exam->survey);
-        fl__finding_say(
-            out, "do",
-            "make sure that the clock of %s is right, and let all machines use the same time server",
-            fl__view_name(drift.leader));
+        fl__finding_add(
+            out, FL__WARNING, FL__CODE_CLOCKS, "the cluster's wall clock is %s %s the clock of the leader %s",
+            FL__TIME_TEXT(drift.log_us), drift.is_log_ahead ? "ahead of" : "behind", drift.leader->name);
+        fl__finding_say(out, "do", "make sure that its clock is right, and " SAME_TIME);
     }
 }
 
@@ -409,7 +304,7 @@ static bool is_nearly(uint64_t used, uint64_t limit)
 
 static void find_full_log(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    bool is_full = strcmp(view->full, "log") == 0;
+    bool is_full = fl__view_has(view, FL__FAULT(LOG_FULL));
     if (!view->answers || (!is_full && !is_nearly(view->vitals.log_used, view->vitals.log_max)))
         return;
     fl__finding_add(out, is_full ? FL__PROBLEM : FL__WARNING, FL__CODE_LOG_NEARLY_FULL,
@@ -417,9 +312,7 @@ static void find_full_log(const struct fl__exam *exam, const struct fl__view *vi
     fl__finding_say(out, "now", "%s of %s (%s). Its newest snapshot is of entry %llu; the last entry is %llu",
                     FL__SIZE_TEXT(view->vitals.log_used), FL__SIZE_TEXT(view->vitals.log_max),
                     FL__WORDING(&exam->survey, LOG_MAX), (ull)view->snapshot, (ull)view->last);
-    fl__finding_say(out, "then",
-                    is_full ? "writes are refused while this node leads, until the log is compacted"
-                            : "at the limit, writes are refused until the log is compacted");
+    fl__finding_say(out, "then", "at the limit, a leader refuses writes until the log is compacted");
     if (strcmp(view->state_kind, "none") == 0)
         fl__finding_say(
             out, "do",
@@ -455,8 +348,7 @@ static void find_full_memory(const struct fl__exam *exam, const struct fl__view 
                     FL__SIZE_TEXT(view->vitals.memory_max));
     if (view->vitals.evicts)
         fl__rules_memory_say_unevictable(out, &view->vitals);
-    fl__finding_say(out, "then",
-                    "above maxmemory, writes that add data are refused (-OOM). Reads and deletes work");
+    fl__finding_say(out, "then", "above maxmemory, writes that add data are refused (-OOM)");
     const uint64_t higher = view->vitals.memory + view->vitals.memory / 2;
     if (view->vitals.memory_room > 0 && higher > view->vitals.memory_room) {
         fl__finding_say(out, "do",
@@ -516,7 +408,7 @@ uint64_t fl__link_delay_us(const struct fl__survey *survey, const struct fl__vie
 {
     const struct fl__view *leader = fl__survey_leading(survey);
     const uint64_t limit_us = view->vitals.election_timeout_us / TIMEOUT_ROUND_TRIPS;
-    if (leader == NULL || limit_us == 0 || !view->connected || has_other_cause(survey, view))
+    if (leader == NULL || limit_us == 0 || !view->connected || fl__rules_explain_absence(survey, view))
         return 0;
     const uint64_t trip_us = leader->vitals.round_trip_us[view - survey->views];
     return trip_us > limit_us + TERM_SYNCS * fl__disk_delay_us(view) ? trip_us : 0;
@@ -535,8 +427,6 @@ static void find_slow_link(const struct fl__exam *exam, const struct fl__view *v
                     fl__view_name(view));
     fl__finding_say(out, "now", "a round trip takes %s, and the time-out of %s is %s", FL__TIME_TEXT(trip_us),
                     fl__view_name(view), FL__TIME_TEXT(timeout_us));
-    fl__finding_say(out, "then", "commands through %s are slow, and a healthy leader may be replaced",
-                    fl__view_name(view));
     fl__finding_say(
         out, "do",
         "check the bandwidth and the packet loss between %s and %s, and the CPU load of both machines",
@@ -551,18 +441,6 @@ bool fl__certificate_has_expired(const struct fl__view *view)
 {
     const uint64_t expires_s = view->vitals.certificate_expires_s;
     return fl__remedy_has_expired(view) || (expires_s != 0 && expires_s <= view->vitals.wall_us / 1000000);
-}
-
-bool fl__certificate_says(const struct fl__view *view, char *out, size_t size)
-{
-    uint64_t expires_s = view->vitals.certificate_expires_s, now_s = view->vitals.wall_us / 1000000;
-    if (!view->answers || expires_s == 0 || now_s + CERTIFICATE_DAYS * 86400 < expires_s)
-        return false;
-    if (now_s >= expires_s)
-        snprintf(out, size, "has expired");
-    else
-        snprintf(out, size, "expires in %llu days", (ull)((expires_s - now_s) / 86400));
-    return true;
 }
 
 static void say_renewal(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view)
@@ -586,8 +464,12 @@ static void find_certificates(const struct fl__exam *exam, const struct fl__view
                               struct fl__findings *out)
 {
     char when[64] = "has expired";
-    if (!fl__remedy_has_expired(view) && !fl__certificate_says(view, when, sizeof when))
-        return;
+    const uint64_t expires_s = view->vitals.certificate_expires_s, now_s = view->vitals.wall_us / 1000000;
+    if (!fl__certificate_has_expired(view)) {
+        if (expires_s == 0 || now_s + CERTIFICATE_DAYS * 86400 < expires_s)
+            return;
+        snprintf(when, sizeof when, "expires in %llu days", (ull)((expires_s - now_s) / 86400));
+    }
     const bool locks_out = !view->answers ||
                            (view->certificate_problem[0] != '\0' && !view->is_certificate_early) ||
                            (view->is_expiring_for_clients && fl__certificate_has_expired(view));
@@ -648,87 +530,76 @@ static void find_one_machine(const struct fl__exam *exam, struct fl__findings *o
     fl__finding_say(out, "then", "if this machine fails, all nodes fail. That is fine for testing");
 }
 
-static void apply_to_nodes(fl__node_rule *rule, const struct fl__exam *exam, struct fl__findings *out)
-{
-    for (unsigned i = 0, added = out->count; i < exam->survey.count; i++)
-        for (rule(exam, &exam->survey.views[i], out); added < out->count; added++)
-            out->list[added].nodes = 1u << i;
-}
+/* A rule can refer to the findings of earlier rules. So the causes come first, and the symptoms last. */
+static const struct {
+    fl__cluster_rule *of_cluster;
+    fl__node_rule *of_node;
+} rules[] = {
+    {.of_node = fl__rules_log_mismatch},
+    {.of_cluster = fl__absence_silent},
+    {.of_cluster = find_clocks},
+    {.of_node = fl__rules_sync_slow},
+    {.of_cluster = find_elections},
+    {.of_node = find_gone},
+    {.of_cluster = find_versions},
+    {.of_node = find_full_memory},
+    {.of_node = find_refused_clients},
+    {.of_cluster = find_even},
+    {.of_cluster = find_single},
+    {.of_cluster = find_one_machine},
+    {.of_node = find_slow_link},
+    {.of_cluster = find_cut_links},
+    {.of_cluster = find_upgrade},
+    {.of_cluster = find_different_states},
+    {.of_node = fl__rules_machine_results},
+    {.of_node = fl__rules_disk_damaged},
+    {.of_node = fl__absence_empty},
+    {.of_node = find_certificates},
+    {.of_node = fl__rules_disk_lost},
+    {.of_node = fl__rules_disk_room},
+    {.of_cluster = fl__rules_disk_terms},
+    {.of_cluster = fl__fatal_entry_examine},
+    {.of_cluster = fl__long_entry_examine},
+    {.of_node = fl__absence_drained},
+    {.of_cluster = fl__absence_moved},
+    {.of_node = fl__rules_refusal_peers},
+    {.of_node = fl__rules_refusal_files},
+    {.of_cluster = fl__rules_memory_limits},
+    {.of_cluster = fl__rules_zones_quorum},
+    {.of_cluster = fl__rules_zones_preference},
+    {.of_node = fl__rules_member_list_waiting},
+    {.of_node = fl__rules_member_list_unlisted},
+    {.of_cluster = fl__rules_backup_age},
+    {.of_cluster = fl__rules_leases_agree},
+    {.of_cluster = fl__rules_passwords},
+    {.of_node = fl__absence_restarts},
+    {.of_node = fl__rules_members_namesakes},
+    {.of_cluster = fl__rules_members_two_voters},
+    {.of_node = fl__rules_faults},
+    {.of_cluster = fl__rules_disk_full},
+    {.of_node = fl__rules_machine_history},
+    {.of_node = fl__rules_machine_fails},
+    {.of_node = find_full_log},
+    {.of_node = fl__rules_faults_lag},
+    {.of_node = find_disagreement},
+    {.of_cluster = fl__absence_no_leader},
+};
 
-static void apply_all(const struct fl__exam *exam, struct fl__findings *out)
+void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
 {
-    static const struct {
-        fl__cluster_rule *of_cluster;
-        fl__node_rule *of_node;
-    } rules[] = {
-        {.of_node = fl__rules_log_mismatch},
-        {.of_cluster = fl__absence_silent},
-        {.of_cluster = fl__absence_no_leader},
-        {.of_node = find_behind},
-        {.of_cluster = find_clocks},
-        {.of_node = find_full_log},
-        {.of_node = fl__rules_disk_full},
-        {.of_node = fl__rules_sync_slow},
-        {.of_cluster = find_elections},
-        {.of_node = find_gone},
-        {.of_node = find_damaged},
-        {.of_node = find_outvoted},
-        {.of_cluster = find_versions},
-        {.of_node = find_disagreement},
-        {.of_node = find_full_memory},
-        {.of_node = find_refused_clients},
-        {.of_cluster = find_even},
-        {.of_cluster = find_single},
-        {.of_cluster = find_one_machine},
-        {.of_node = find_slow_link},
-        {.of_cluster = find_cut_links},
-        {.of_cluster = find_upgrade},
-        {.of_cluster = find_different_states},
-        {.of_node = fl__rules_machine_results},
-        {.of_node = fl__rules_machine_overruled},
-        {.of_node = fl__rules_disk_damaged},
-        {.of_node = fl__absence_empty},
-        {.of_node = find_certificates},
-        {.of_node = fl__rules_disk_lost},
-        {.of_node = fl__rules_disk_room},
-        {.of_cluster = fl__rules_disk_terms},
-        {.of_cluster = fl__fatal_entry_examine},
-        {.of_cluster = fl__long_entry_examine},
-        {.of_node = fl__absence_drained},
-        {.of_cluster = fl__absence_moved},
-        {.of_node = fl__rules_refusal_peers},
-        {.of_node = fl__rules_refusal_files},
-        {.of_cluster = fl__rules_memory_limits},
-        {.of_cluster = fl__rules_zones_quorum},
-        {.of_cluster = fl__rules_zones_preference},
-        {.of_node = fl__rules_member_list_waiting},
-        {.of_node = fl__rules_member_list_unlisted},
-        {.of_cluster = fl__rules_backup_age},
-        {.of_cluster = fl__rules_leases_agree},
-        {.of_cluster = fl__rules_passwords},
-        {.of_node = fl__rules_sync_hung},
-        {.of_node = fl__absence_restarts},
-        {.of_node = fl__rules_members_namesakes},
-        {.of_cluster = fl__rules_members_two_voters},
-        {.of_node = fl__rules_machine_fails},
-    };
-    out->count = 0;
+    out->count = out->urgent_count = out->subject = 0;
     out->is_cut = false;
     if (fl__rules_successor(exam, out))
         return;
     for (size_t k = 0; k < sizeof rules / sizeof rules[0]; k++) {
+        for (unsigned i = 0; rules[k].of_node != NULL && i < exam->survey.count; i++) {
+            out->subject = 1u << i;
+            rules[k].of_node(exam, &exam->survey.views[i], out);
+        }
+        out->subject = 0;
         if (rules[k].of_cluster != NULL)
             rules[k].of_cluster(exam, out);
-        else
-            apply_to_nodes(rules[k].of_node, exam, out);
+        if (k == 0) /* With two clusters or two histories, other advice could lose data. */
+            out->urgent_count = out->count;
     }
-}
-
-/* The first pass finds the causes, to which the symptoms refer in the second. */
-void fl__rules_apply(const struct fl__exam *exam, struct fl__findings *out)
-{
-    out->cause_count = 0;
-    apply_all(exam, out);
-    fl__causes_collect(out);
-    apply_all(exam, out);
 }

@@ -58,7 +58,7 @@ static void say_local_start(struct fl__findings *out, const struct fl__exam *exa
 {
     const char *name = fl__view_name(view);
     if (hangs) {
-        fl__finding_say(out, "", "its process is running, but does not respond");
+        fl__finding_say(out, "", "its port is open, but nothing responds");
         fl__finding_say(out, "do", "read its log, %s/%s/log; then restart the node:", exam->directory, name);
         fl__finding_say(out, "", "%s stop %s%s", exam->program, name, exam->dir_option);
     }
@@ -156,40 +156,25 @@ static bool is_unchecked(const struct fl__view *view)
     return !view->answers && view->is_up && view->address[0] != '\0' && !refuses(view);
 }
 
-/* The members were examined. But what keeps this command from their addresses may keep clients out too. */
-static void find_relayed(const struct fl__survey *survey, struct fl__findings *out)
-{
-    unsigned count = 0;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (!fl__view_is_relayed(view) || view->problem.cause == FL__CAUSE_NONE || refuses(view))
-            continue;
-        if (count++ == 0)
-            fl__finding_add(out, FL__HINT, FL__CODE_NOT_CHECKED,
-                            "some nodes answer only through another member");
-        fl__finding_say(out, "now", "%s at %s: %s; it was checked through %s", view->name, view->address,
-                        view->problem.text, view->relay.name);
-    }
-    if (count > 0)
-        fl__finding_say(
-            out, "do",
-            "nothing, if this command runs outside the nodes' network. If clients cannot reach "
-            "these addresses either, check the firewall and the addresses that the nodes announce");
-}
-
+/* What keeps this command from the address of a member may keep clients out too. */
 static void find_limits_of_view(const struct fl__survey *survey, struct fl__findings *out)
 {
-    unsigned count = 0;
+    bool are_checked = true;
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (is_unchecked(view) && count++ == 0)
-            fl__finding_add(out, FL__HINT, FL__CODE_NOT_CHECKED, "some nodes are up, but were not checked");
-        if (is_unchecked(view))
-            fl__finding_say(out, "now", "%s at %s: %s", view->name, view->address, view->problem.text);
+        if (!is_unchecked(view) &&
+            (!fl__view_is_relayed(view) || view->problem.cause == FL__CAUSE_NONE || refuses(view)))
+            continue;
+        are_checked &= view->answers;
+        fl__finding_add(out, FL__HINT, FL__CODE_NOT_CHECKED, "some nodes are up, but out of reach from here");
+        fl__finding_say(out, "now", "%s at %s: %s; it was %s%s", view->name, view->address,
+                        view->problem.text, view->answers ? "checked through " : "not checked",
+                        view->answers ? view->relay.name : "");
     }
-    if (count > 0)
-        fl__finding_say(
-            out, "do",
-            "run the command inside the nodes' network, or add an address of each to --node. If clients cannot reach them either, check the firewall and %s",
-            FL__WORDING(survey, ADVERTISE));
+    if (!are_checked)
+        fl__finding_say(out, "do", "run the command inside the nodes' network, or add each node to --node");
+    if (fl__findings_include(out, FL__CODE_NOT_CHECKED, 0))
+        fl__finding_say(out, "do", "if clients cannot reach them either, check the firewall and %s",
+                        FL__WORDING(survey, ADVERTISE));
     if (survey->stranger.name[0] == '\0')
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_OTHER_CLUSTER, "%s leads to another cluster",
@@ -216,7 +201,6 @@ void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out)
                         is_full ? " at its own address" : "");
         say_silence(out, exam, view);
     }
-    find_relayed(survey, out);
     find_limits_of_view(survey, out);
 }
 
@@ -278,8 +262,8 @@ void fl__absence_empty(const struct fl__exam *exam, const struct fl__view *view,
 /* With a leader, the cluster records a new address by itself. */
 bool fl__absence_has_moved(const struct fl__survey *survey, const struct fl__view *view)
 {
-    return !has_leader(survey) && view->answers && view->last > 0 && view->peer_listed[0] != '\0' &&
-           strcmp(view->peer, view->peer_listed) != 0 &&
+    return !has_leader(survey) && survey->count > 1 && view->answers && view->last > 0 &&
+           view->peer_listed[0] != '\0' && strcmp(view->peer, view->peer_listed) != 0 &&
            fl__survey_witness(survey, (unsigned)(view - survey->views)) == NULL;
 }
 
@@ -287,19 +271,16 @@ void fl__absence_moved(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
     char list[FL_MEMBERS_MAX * (FL_NAME_MAX + FL_ADDRESS_MAX + 1)] = "";
-    unsigned count = 0;
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
         if (view->answers)
             fl__text_append(list, sizeof list, ",", "%s=%s", view->name, view->peer);
         if (!fl__absence_has_moved(survey, view))
             continue;
-        if (count++ == 0)
-            fl__finding_add(out, FL__PROBLEM, FL__CODE_MOVED,
-                            "the members look for each other at old addresses");
+        fl__finding_add(out, FL__PROBLEM, FL__CODE_MOVED, "the members look for each other at old addresses");
         fl__finding_say(out, "now", "%s has the new address %s; the others look for it at %s", view->name,
                         view->peer, view->peer_listed);
     }
-    if (count == 0)
+    if (!fl__findings_include(out, FL__CODE_MOVED, 0))
         return;
     if (fl__embedded_find(survey) != NULL) {
         fl__finding_say(
@@ -339,7 +320,7 @@ static bool may_be_lost(const struct fl__survey *survey, unsigned node)
     if (!view->answers && fl__survey_witness(survey, node) != NULL)
         return fl__refusal_excludes(survey, fl__survey_witness(survey, node));
     if (view->answers)
-        return view->is_data_damaged || fl__absence_is_empty(survey, view);
+        return fl__view_has(view, FL__FAULT(DATA_DAMAGED)) || fl__absence_is_empty(survey, view);
     return !refuses(view) && !fl__refusal_find(survey, view, &refusal);
 }
 
@@ -351,7 +332,7 @@ const struct fl__view *fl__absence_survivor(const struct fl__survey *survey)
         const struct fl__view *view = &survey->views[i];
         if (view->answers && fl__refusal_by(survey, view, FL_REFUSAL_CLUSTER) != NULL)
             return NULL; /* The cluster may have been recovered already. */
-        if (view->vitals.has_lost_files)
+        if (fl__view_has(view, FL__FAULT(FILES_LOST)))
             return NULL; /* A recovery stops all nodes, and this one's memory may be the last copy. */
         left += view->voter && !may_be_lost(survey, i);
         if (view->answers && view->last > 0 && (best == NULL || view->last > best->last))
@@ -395,19 +376,19 @@ static void say_outage(struct fl__findings *out, const struct fl__exam *exam)
 {
     const struct fl__survey *survey = &exam->survey;
     const struct fl__view *survivor = fl__absence_survivor(survey);
-    const bool is_refused = fl__causes_include(out, FL__CODE_PEER_REFUSED);
-    if (fl__causes_include(out, FL__CODE_MOVED) ||
-        (survivor == NULL && fl__causes_include(out, FL__CODE_WAITING)))
+    const bool is_refused = fl__findings_include(out, FL__CODE_PEER_REFUSED, 0);
+    if (fl__findings_include(out, FL__CODE_MOVED, 0) ||
+        (survivor == NULL && fl__findings_include(out, FL__CODE_WAITING, 0)))
         return;
     if (survey->is_new && survivor == NULL && !is_refused)
         fl__finding_say(out, "do", "start all members, each with the same %s",
                         FL__WORDING(survey, BOOTSTRAP));
-    else if (fl__causes_include(out, FL__CODE_CUT_LINK) && !exam->is_local)
+    else if (fl__findings_include(out, FL__CODE_CUT_LINK, 0) && !exam->is_local)
         fl__finding_say(
             out, "or",
             "if the nodes have moved, restart each with its new address in %s, and repeat this command",
             FL__WORDING(survey, ADVERTISE));
-    else if (survivor != NULL && fl__causes_include(out, FL__CODE_SILENT) && !exam->is_local)
+    else if (survivor != NULL && fl__findings_include(out, FL__CODE_SILENT, 0) && !exam->is_local)
         fl__finding_say(out, "or",
                         "if the nodes have new addresses, repeat this command with all of them in --node");
     fl__finding_say(out, "then", "%sthe cluster serves when %u of %u voters work and reach each other",
@@ -424,7 +405,7 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
         (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0))
         return;
     const char *why = strchr(survey->verdict, ' ') + 1; /* Without its first word. */
-    fl__finding_add(out, FL__PROBLEM, FL__CODE_UNAVAILABLE, "nothing can be written or read: %s", why);
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_UNAVAILABLE, "the cluster is unavailable: %s", why);
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         if (!view->answers)
@@ -442,7 +423,7 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
             out, "do",
             "%s runs and has the cluster's data. To see its state, repeat this command with its %s address in --node",
             owner->name, FL__WORDING(survey, PORT));
-    if (out->cause_count > 0 || (survey->voters > 0 && owner == NULL))
+    if (!fl__causes_refer(out, 0) && survey->voters > 0 && owner == NULL)
         fl__causes_say(out, exam, NULL);
     if (survey->voters > 0)
         say_outage(out, exam);

@@ -3,30 +3,21 @@
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
 #include "cli/query/disk_fault.h"
-#include "cli/query/wording.h"
 
 #include <string.h>
 
 typedef unsigned long long ull;
 
-void fl__rules_disk_full(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
+/* A leader also knows of full disks whose nodes are older, or were not asked. */
+void fl__rules_disk_full(const struct fl__exam *exam, struct fl__findings *out)
 {
-    if (!view->answers || strcmp(view->full, "disk") != 0)
+    const struct fl__view *leader = fl__survey_leading(&exam->survey);
+    if (leader == NULL || strcmp(leader->full, "disk") != 0 ||
+        fl__findings_include(out, FL__CODE_DISK_FULL, 0))
         return;
-    const bool leads = view == exam->survey.views + exam->survey.leader,
-               is_told = leads && view->full_disks[0] != '\0';
-
-    fl__finding_add(out, FL__PROBLEM, FL__CODE_DISK_FULL, is_told ? "%s" : "the disk of %s is full",
-                    is_told ? view->full_disks : fl__view_name(view));
-    fl__finding_say(out, "now", "there is no space for the next log file%s",
-                    leads && !is_told ? " on this node, or on a majority of the nodes" : "");
-    fl__finding_say(out, "then", "writes through %s are refused%s", fl__view_name(view),
-                    view->damaged ? ""
-                    : leads       ? ". Reads work"
-                                  : ". Reads work until it falls behind");
-    fl__finding_say(out, "do",
-                    "free space on the disk of the data directory. The node notices automatically");
-    fl__finding_say(out, "", "delete nothing in that directory");
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_DISK_FULL, "%s",
+                    leader->full_disks[0] != '\0' ? leader->full_disks : "the leader reports a full disk");
+    fl__finding_say(out, "do", "%s", fl__fault_row(FL__NODE_FAULT_DISK_FULL)->remedy);
 }
 
 /* ------------------------------------------------------------------------------------------------- damage */
@@ -91,8 +82,6 @@ void fl__rules_disk_damaged(const struct fl__exam *exam, const struct fl__view *
                     is_whole ? "%s has repaired damage on its disk" : "the disk of %s has damaged data",
                     fl__view_name(view));
     say_damage(out, vitals);
-    if (!is_whole)
-        fl__finding_say(out, "then", "the node repairs this from the other members; but it may happen again");
     if (is_open)
         fl__finding_say(out, "do", "start all members: one of them may have what is missing");
     fl__finding_say(out, "do", "check the kernel's messages and the disk's counters: dmesg, smartctl -a");
@@ -102,28 +91,20 @@ void fl__rules_disk_damaged(const struct fl__exam *exam, const struct fl__view *
 
 #define TOLD_US (UINT64_C(7) * 86400 * 1000000) /* For so long. */
 
-bool fl__disk_has_lost(const struct fl__view *view)
-{
-    return view->lost_ago_us != 0 && view->lost_ago_us < TOLD_US;
-}
-
 /* A leader remembers what each member had acknowledged. */
 void fl__rules_disk_lost(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    if (!fl__disk_has_lost(view))
+    if (view->lost_ago_us == 0 || view->lost_ago_us >= TOLD_US)
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_LOST, "%s came back with an older state of its disk",
                     fl__view_name(view));
     fl__finding_say(out, "now",
                     "%s ago it had entries up to %llu only, and had acknowledged entries up to %llu before",
                     FL__TIME_TEXT(view->lost_ago_us), (ull)view->lost_has, (ull)view->lost_had);
-    fl__finding_say(out, "then",
-                    "it gets them again from the leader. But if this happens while another node is down, "
-                    "acknowledged writes can be lost");
+    fl__finding_say(out, "then", "if this happens while another node is down, writes can be lost");
     fl__finding_say(out, "do", "never restore an old copy of a data directory (docs/server/disks.md)");
     fl__absence_say_rejoin(out, exam, view, "", "if that was done, ");
-    fl__finding_say(out, "",
-                    "otherwise its disk loses writes after fsync: turn off its write cache, or replace it");
+    fl__finding_say(out, "", "otherwise suspect its disk: turn off its write cache, or replace it");
 }
 
 /* --------------------------------------------------------------------------------------------------- room */
@@ -148,7 +129,7 @@ void fl__rules_disk_room(const struct fl__exam *exam, const struct fl__view *vie
     const struct fl__vitals *vitals = &view->vitals;
     const bool is_small =
         vitals->disk_free != 0 && (vitals->disk_free + vitals->snapshots_size) / KEPT_MAX < size;
-    if (!view->answers || strcmp(view->full, "disk") == 0 ||
+    if (!view->answers || fl__view_has(view, FL__FAULT(DISK_FULL)) ||
         (!is_small && !fl__disk_lacks_snapshot_space(view)))
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_LITTLE_ROOM,
@@ -158,10 +139,7 @@ void fl__rules_disk_room(const struct fl__exam *exam, const struct fl__view *vie
                         FL__SIZE_TEXT(vitals->disk_free), FL__SIZE_TEXT(size));
     else
         fl__finding_say(out, "now", "it %s", view->snapshot_failure);
-    fl__finding_say(
-        out, "then",
-        "without a new snapshot the log is not compacted: it grows up to %s, and then writes are refused",
-        FL__WORDING(&exam->survey, LOG_MAX));
+    fl__finding_say(out, "then", "without a new snapshot, the log grows up to its limit");
     fl__finding_say(
         out, "do",
         "free space on the disk of its data directory, or give it a larger one. There must be space for "

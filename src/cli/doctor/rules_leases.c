@@ -90,13 +90,8 @@ static void report_missing_lease(const struct fl__exam *exam, struct fl__finding
     fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "the leader %s cannot keep a lease",
                     fl__view_name(leader));
     uint64_t timeout_us = say_short_promises(out, &exam->survey);
-    if (timeout_us == 0)
-        fl__finding_say(
-            out, "now",
-            "the settings fit, so probably voters answer late, or the wall clock of %s keeps jumping",
-            fl__view_name(leader));
-    fl__finding_say(out, "then", "reads are linearizable, but wait for a round trip");
     if (timeout_us == 0) {
+        fl__finding_say(out, "cause", "unknown: the settings fit");
         fl__finding_say(out, "do", "check the voters' load and network, and the leader's time daemon");
         return;
     }
@@ -125,12 +120,10 @@ void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *ou
     if (is_too_old) {
         fl__finding_say(out, "now", "the cluster uses level %llu, and leases need level %d",
                         (unsigned long long)level, LEASE_LEVEL);
-        fl__finding_say(out, "then", "reads are linearizable, and each waits for a round trip");
         fl__finding_say(out, "do", "%s upgrade check%s", exam->program, exam->options);
         return;
     }
     say_voters_without(out, survey);
-    fl__finding_say(out, "then", "reads wait for a round trip unless the leader and a majority have leases");
     fl__finding_say(out, "do", "restart these nodes one at a time, with: %s", FL__WORDING(survey, LEASES));
     fl__finding_say(out, "or", "restart the other voters without it");
 }

@@ -17,8 +17,8 @@ void fl__rules_log_mismatch(const struct fl__exam *exam, const struct fl__view *
     fl__finding_add(out, FL__PROBLEM, FL__CODE_LOG_MISMATCH,
                     "the log of %s differs from %s at entry %" PRIu64, name,
                     has_leader ? "the leader's" : "another member's", view->log_mismatch);
-    fl__finding_say(out, "now", "a member was started from an older copy of its data directory or machine");
-    fl__finding_say(out, "", "%s keeps its data, and may have the only copy of acknowledged writes", name);
+    fl__finding_say(out, "cause", "unknown; a start from an older copy of a data directory can do that");
+    fl__finding_say(out, "now", "%s keeps its data, and may have the only copy of acknowledged writes", name);
     if (!has_leader) {
         fl__finding_say(
             out, "do",

@@ -5,32 +5,23 @@
 
 #include <inttypes.h>
 
+/* These failures are no faults of the node: it goes on serving. */
 void fl__rules_machine_fails(const struct fl__exam *exam, const struct fl__view *view,
                              struct fl__findings *out)
 {
-    const bool has_problem = view->machine_problem[0] != '\0';
-    if (!fl__view_has_failing_machine(view) || fl__survey_is_gone(&exam->survey, view))
+    if (!fl__view_has_failing_machine(view) || fl__survey_is_gone(&exam->survey, view) ||
+        fl__findings_include(out, FL__CODE_MACHINE_FAILS, out->subject))
         return;
-    if (has_problem) {
+    if (view->machine_problem[0] != '\0') {
         fl__finding_add(out, FL__PROBLEM, FL__CODE_MACHINE_FAILS, "the state machine of %s fails",
-                        fl__view_name(view));
+                        view->name);
         fl__finding_say(out, "now", "%s", view->machine_problem);
+        fl__finding_say(out, "do", "keep its data directory; %s", FL__WORDING(&exam->survey, STATE_FAILS));
     } else {
         fl__finding_add(out, FL__PROBLEM, FL__CODE_MACHINE_FAILS, "the last snapshot of %s has failed",
-                        fl__view_name(view));
-    }
-    if (view->snapshot_failed != 0)
-        fl__finding_say(out, "now",
-                        "its state after entry %" PRIu64
-                        " was not saved or compared. While that lasts, its log grows",
-                        view->snapshot_failed);
-    if (view->is_suspended)
-        fl__finding_say(out, "then",
-                        "it votes and stores the log, and serves again by itself once the cause has gone");
-    if (has_problem)
-        fl__finding_say(out, "do", "keep its data directory; %s", FL__WORDING(&exam->survey, STATE_FAILS));
-    else
+                        view->name);
         fl__causes_say(out, exam, view);
+    }
     if (view->snapshot_failed != 0)
         fl__finding_say(out, "do", "when the cause has gone, take a snapshot: %s snapshot%s", exam->program,
                         exam->options);
@@ -39,7 +30,7 @@ void fl__rules_machine_fails(const struct fl__exam *exam, const struct fl__view 
 void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__view *view,
                                struct fl__findings *out)
 {
-    if (!fl__view_has_other_results(view) || fl__survey_is_gone(&exam->survey, view))
+    if (!fl__view_has_other_results(view) || view->outvoted != 0 || fl__survey_is_gone(&exam->survey, view))
         return;
     fl__finding_add(out, view->is_in_doubt ? FL__PROBLEM : FL__WARNING, FL__CODE_DIFFERENT,
                     "%s computes other results than callers got", fl__view_name(view));
@@ -47,16 +38,11 @@ void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__vie
         fl__finding_say(out, "now", "they differ at entry %" PRIu64 "%s%s", view->results_differ,
                         view->results_detail[0] != '\0' ? ": " : "", view->results_detail);
     if (view->is_in_doubt) {
-        fl__finding_say(out, "then",
-                        "it serves nothing until the members have compared their states. Nothing is lost");
-        fl__finding_say(
-            out, "do",
-            "start all members, so that they can compare. If its program has changed, start a corrected one");
+        fl__rules_faults_say(out, view, fl__fault_row(FL__NODE_FAULT_IN_DOUBT));
+        fl__finding_say(out, "", "if its program has changed, start a corrected one");
         return;
     }
-    fl__finding_say(
-        out, "then",
-        "its data may be wrong. Or the difference is harmless, such as a clock in a result or a reworded error");
+    fl__finding_say(out, "cause", "unknown: wrong data, or something harmless, such as a clock in a result");
     fl__finding_say(
         out, "do",
         "give the application a checksum, if it has none: then members of the same version can decide that");
@@ -65,9 +51,16 @@ void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__vie
                     fl__view_name(view));
 }
 
-void fl__rules_machine_overruled(const struct fl__exam *exam, const struct fl__view *view,
-                                 struct fl__findings *out)
+void fl__rules_machine_history(const struct fl__exam *exam, const struct fl__view *view,
+                               struct fl__findings *out)
 {
+    if (view->answers && view->quarantines > 0 && view->outvoted == 0) {
+        fl__finding_add(out, FL__HINT, FL__CODE_DIFFERENT,
+                        "%s was quarantined %" PRIu64 " time%s since its start", view->name,
+                        view->quarantines, view->quarantines == 1 ? "" : "s");
+        fl__finding_say(out, "now", "a majority had other data, so clients may have read wrong values here");
+        fl__finding_say(out, "do", "if it has the file snapshot-outvoted, move that backup of its data away");
+    }
     if (!view->answers || view->overruled == 0 || fl__survey_is_gone(&exam->survey, view))
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_DIFFERENT,

@@ -16,7 +16,6 @@ static bool has_tags(const struct fl__survey *survey, const struct fl__view *vie
 static void report_differences(const struct fl__survey *survey, struct fl__findings *out)
 {
     const struct fl__view *first = NULL;
-    unsigned count = 0;
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
         if (!has_tags(survey, view))
             continue;
@@ -25,12 +24,11 @@ static void report_differences(const struct fl__survey *survey, struct fl__findi
         /* Tags of different terms have different keys. */
         if (view->term != first->term || strcmp(view->vitals.password_tag, first->vitals.password_tag) == 0)
             continue;
-        if (count++ == 0)
-            fl__finding_add(out, FL__WARNING, FL__CODE_PASSWORDS, "the nodes have different passwords");
+        fl__finding_add(out, FL__WARNING, FL__CODE_PASSWORDS, "the nodes have different passwords");
         fl__finding_say(out, "now", "the password of %s differs from that of %s", fl__view_name(view),
                         fl__view_name(first));
     }
-    if (count == 0)
+    if (!fl__findings_include(out, FL__CODE_PASSWORDS, 0))
         return;
     fl__finding_say(out, "then", "an old password stays valid as long as one file has it");
     fl__finding_say(out, "do",
@@ -40,22 +38,19 @@ static void report_differences(const struct fl__survey *survey, struct fl__findi
 
 static void report_refused_files(const struct fl__survey *survey, struct fl__findings *out)
 {
-    unsigned count = 0;
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
         if (!view->answers || !view->ready || !view->vitals.is_password_refused ||
             fl__survey_is_gone(survey, view))
             continue;
-        if (count++ == 0)
-            fl__finding_add(out, FL__WARNING, FL__CODE_REFUSED_PASSWORD,
-                            "the password in a password file is not valid");
+        fl__finding_add(out, FL__WARNING, FL__CODE_REFUSED_PASSWORD,
+                        "the password in a password file is not valid");
         fl__finding_say(out, "now", "%s ignores its file, because of %s", fl__view_name(view),
                         view->vitals.is_password_overridden
                             ? "CONFIG SET requirepass"
                             : "a revocation by ACL SETUSER or reset-password");
     }
-    if (count == 0)
+    if (!fl__findings_include(out, FL__CODE_REFUSED_PASSWORD, 0))
         return;
-    fl__finding_say(out, "then", "jobs and joining nodes that use such a file may be unable to log in");
     fl__finding_say(out, "do",
                     "write a valid password to the file. Or, if the file's password is safe, add it: "
                     "ACL SETUSER default '>PASSWORD'");

@@ -66,7 +66,8 @@ static bool find_blame(const struct fl__survey *survey, const struct fl__view *v
 bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__view *view)
 {
     struct fl__peer_refusal refusal;
-    return !is_explained(survey, view) && (view->is_refused || find_blame(survey, view, &refusal));
+    return !is_explained(survey, view) &&
+           (fl__view_has(view, FL__FAULT(REFUSED)) || find_blame(survey, view, &refusal));
 }
 
 static void say_join_options(struct fl__findings *out, const struct fl__view *view,
@@ -203,24 +204,17 @@ void fl__rules_refusal_peers(const struct fl__exam *exam, const struct fl__view 
 /* -------------------------------------------------------------------------------------------------- files */
 
 /* FL4023 reports a certificate that has expired. */
-const char *fl__certificate_trouble(const struct fl__view *view)
-{
-    if (!view->answers)
-        return NULL;
-    if (view->is_certificate_early)
-        return "has a certificate that clients reject";
-    if (view->certificate_fault[0] != '\0')
-        return "has an invalid certificate";
-    return view->certificate_refused[0] != '\0' ? "has refused new certificate files" : NULL;
-}
-
 void fl__rules_refusal_files(const struct fl__exam *exam, const struct fl__view *view,
                              struct fl__findings *out)
 {
-    if (fl__certificate_trouble(view) == NULL)
+    const char *trouble = view->is_certificate_early             ? "has a certificate that clients reject"
+                          : view->certificate_fault[0] != '\0'   ? "has an invalid certificate"
+                          : view->certificate_refused[0] != '\0' ? "has refused new certificate files"
+                                                                 : NULL;
+    if (!view->answers || trouble == NULL)
         return;
     fl__finding_add(out, view->is_certificate_early ? FL__PROBLEM : FL__WARNING, FL__CODE_BAD_CERTIFICATE,
-                    "%s %s", view->name, fl__certificate_trouble(view));
+                    "%s %s", view->name, trouble);
     if (view->is_certificate_early)
         fl__finding_say(out, "now", "%s; wait until it is, or correct the clock of %s",
                         view->certificate_problem, view->name);

@@ -12,6 +12,8 @@
 
 #include <string.h>
 
+#define LOST_WRITES "writes that only the stopped cluster has. Keep its directories, or a backup of it"
+
 /* The Redis address of the recovered node, as far as this cluster knows it. */
 static const char *find_contact(const struct fl__survey *survey, const struct fl__view *witness)
 {
@@ -51,29 +53,15 @@ static void say_continuing(struct fl__findings *out, const struct fl__survey *su
         "to continue the old cluster: stop all nodes of the new one, and restart each old node that has stopped serving with:");
     fl__finding_say(out, "", "%s %s", FL__WORDING(survey, IGNORE_SUCCESSOR), successor_id);
     fl__finding_say(out, "", "then replace the recovered member: %s", FL__WORDING(survey, REPLACE_RECOVERED));
-    fl__finding_say(out, "lost",
-                    "writes that only the other cluster has. Keep its directories, or a backup of it");
-}
-
-static void add_rival(const struct fl__view *view, struct fl__findings *out)
-{
-    char text[FL__SUCCESSION_TEXT_SIZE];
-    fl__finding_add(out, FL__PROBLEM, FL__CODE_TWO_CLUSTERS, "two clusters serve, and their data diverges");
-    fl__finding_say(out, "now", "%s", fl__succession_text(view, text));
-    fl__finding_say(out, "do", "choose the cluster that continues: that of %s, or that of %s", view->name,
-                    view->other_member);
-    fl__finding_say(
-        out, "",
-        "stop all nodes of the other one, move their directories away, and start them with empty ones: they join");
-    fl__finding_say(out, "lost",
-                    "writes that only the other cluster has. Keep its directories, or a backup of it");
+    fl__finding_say(out, "lost", LOST_WRITES);
 }
 
 /* Returns whether a node of this cluster waits. Its own sentence has the cause and the remedy. */
 static bool find_waiting(const struct fl__survey *survey, struct fl__findings *out)
 {
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (view->answers && view->succession == FL_SUCCESSION_WAITS) {
+        if (view->answers &&
+            (view->succession == FL_SUCCESSION_WAITS || (view->is_asking && view->waiting[0] != '\0'))) {
             fl__finding_add(out, FL__PROBLEM, FL__CODE_RESTORED_WAITS,
                             "%s waits, so that no second cluster serves", view->name);
             fl__finding_say(out, "now", "it %s",
@@ -120,7 +108,7 @@ static void say_lineage(struct fl__findings *out, const struct fl__survey *surve
         has_leader |= view->leader[0] != '\0';
     }
     fl__finding_say(out, "now", "the cluster of %s has %llu log entries, and %s", names,
-                    (unsigned long long)last, has_leader ? "serves clients" : "no leader");
+                    (unsigned long long)last, has_leader ? "a leader" : "no leader");
 }
 
 /* With TLS, each bootstrap takes the id of the certificates. So the survey has nodes of both clusters. */
@@ -137,9 +125,7 @@ static bool find_created_twice(const struct fl__survey *survey, struct fl__findi
         say_lineage(out, survey, first->lineage);
         say_lineage(out, survey, view->lineage);
         fl__rules_refusal_say_accident(out, "do");
-        fl__finding_say(
-            out, "lost",
-            "writes that only the accidental cluster has. Keep its directories, or a backup of it");
+        fl__finding_say(out, "lost", LOST_WRITES);
         fl__finding_say(out, "next", "forbid a second bootstrap: %s", FL__WORDING(survey, NEVER_BOOTSTRAPS));
         return true;
     }
@@ -155,17 +141,23 @@ bool fl__rules_successor(const struct fl__exam *exam, struct fl__findings *out)
         return true;
     if (view == NULL)
         return find_waiting(survey, out);
-    if (view->succession == FL_SUCCESSION_RIVAL_RUNS) {
-        add_rival(view, out);
-        return false;
-    }
+    const bool is_rival = view->succession == FL_SUCCESSION_RIVAL_RUNS;
     const bool is_old = view->succession != FL_SUCCESSION_PREDECESSOR_RUNS;
-    if (fl__succession_both_serve(survey, view))
+    if (is_rival || fl__succession_both_serve(survey, view))
         fl__finding_add(out, FL__PROBLEM, FL__CODE_TWO_CLUSTERS,
                         "two clusters serve, and their data diverges");
     else
         fl__finding_add(out, FL__PROBLEM, FL__CODE_SUCCESSOR, "this cluster has a successor");
     fl__finding_say(out, "now", "%s", fl__succession_text(view, text));
+    if (is_rival) {
+        fl__finding_say(out, "do", "choose the cluster that continues: that of %s, or that of %s", view->name,
+                        view->other_member);
+        fl__finding_say(
+            out, "",
+            "stop all nodes of the other one, move their directories away, and start them with empty ones: they join");
+        fl__finding_say(out, "lost", LOST_WRITES);
+        return false;
+    }
     for (unsigned i = 0; i < survey->count; i++)
         if (survey->views[i].answers && survey->views[i].succession == FL_SUCCESSION_STOPPED)
             fl__finding_say(out, "", "%s neither votes nor serves, and keeps its data",

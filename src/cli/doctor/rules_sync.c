@@ -1,4 +1,4 @@
-/* rules_sync.c - the rules of `doctor` about disks that are slow or hang. */
+/* rules_sync.c - the rule of `doctor` about slow disks. */
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
@@ -24,7 +24,7 @@ void fl__rules_sync_slow(const struct fl__exam *exam, const struct fl__view *vie
     const bool was_slow = fl__disk_has_syncs(view) &&
                           (is_odd || vitals->sync_p99_us >= FL__SLOW_SYNC_US || vitals->slow_disks > 0);
     const uint64_t delay_us = fl__disk_delay_us(view);
-    if (!view->answers || vitals->is_disk_hung || (!was_slow && delay_us == 0))
+    if (!view->answers || fl__view_has(view, FL__FAULT(DISK_HUNG)) || (!was_slow && delay_us == 0))
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_SLOW_DISK, "the disk of %s is slow%s", fl__view_name(view),
                     is_odd ? ", compared with the others" : "");
@@ -40,22 +40,6 @@ void fl__rules_sync_slow(const struct fl__exam *exam, const struct fl__view *vie
     if (vitals->slow_disks > 0)
         fl__finding_say(out, "", "because of this it stepped down %u time%s in the last five minutes",
                         vitals->slow_disks, vitals->slow_disks == 1 ? "" : "s");
-    fl__finding_say(out, "then", "a write waits until a majority of the disks has stored it");
     fl__finding_say(out, "do",
                     "see what else uses this disk (iostat -x 1), and whether its volume is throttled");
-}
-
-void fl__rules_sync_hung(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
-{
-    if (!view->answers || !view->vitals.is_disk_hung)
-        return;
-    fl__finding_add(out, FL__PROBLEM, FL__CODE_HUNG_DISK, "the disk of %s hangs", fl__view_name(view));
-    fl__finding_say(out, "now", "a write or sync of its log or vote has been running for %s",
-                    FL__TIME_TEXT(view->vitals.sync_wait_us));
-    fl__finding_say(out, "then",
-                    "the node stores no entries and casts no votes until that ends. A restart does not help");
-    fl__finding_say(out, "do",
-                    "on its machine, check the disk or volume of the data directory: dmesg, iostat -x 1");
-    if (exam->survey.health != FL__UNAVAILABLE)
-        fl__absence_say_rejoin(out, exam, view, "", "if the disk is lost, stop the node. On another disk, ");
 }

@@ -334,7 +334,7 @@ static const struct fl_explanation pages[] = {
      "Start the node with its old data directory. It catches up automatically. If its disk is lost, start it "
      "with an empty directory, --join HOST:PORT and --replace: then it gets all data from the others. That "
      "needs a majority of the voters; without one, see FL4002."},
-    {FL__CODE_UNAVAILABLE, "problem", "nothing can be written or read",
+    {FL__CODE_UNAVAILABLE, "problem", "the cluster is unavailable",
      "Nodes answer, but no majority of the voters has a leader. No write that was acknowledged is lost. "
      "Clients get an error, and their commands are not executed.",
      "Too many voters are down, cannot work, or do not reach each other. Or the cluster is new, and its "
@@ -343,11 +343,11 @@ static const struct fl_explanation pages[] = {
      "Follow those findings. A leader is elected within seconds once a majority of the voters works and is "
      "connected. A new cluster needs all its members for its bootstrap. Only if you have made sure that the data "
      "of a majority is gone for good, let a remaining node continue as a new cluster: fairlead recover --help."},
-    {FL__CODE_BEHIND, "warning", "a node is far behind, or not ready",
-     "The node lacks 1,000 committed entries or more. Or it has not applied all entries yet that were "
-     "committed when it connected to its leader.",
-     "It was started a moment ago. Or its disk or its network is slower than the clients write.",
-     "Follow the finding that it refers to. If the cause is unknown, check again: after a start this is normal."},
+    {FL__CODE_BEHIND, "warning", "a node is far behind, slow, or not ready",
+     "The node lacks 1,000 committed entries or more, reports that its state is not current, or reports requests "
+     "that time out. If all members apply entries equally late, they stay ready, and each is reported as slow.",
+     "It was started a moment ago. Or its processor, its disk or its network is slower than the clients write.",
+     "Follow its remedy, or the finding that it refers to. After a start, this is normal for a moment."},
     {FL__CODE_CLOCKS, "warning", "clocks differ",
      "The clocks of two nodes differ by more than a second, or the leader's clock differs by as much from "
      "the cluster's wall clock. Elections, replication and relative TTLs (EX, EXPIRE) do not depend on "
@@ -436,19 +436,16 @@ static const struct fl_explanation pages[] = {
      "Check the link and both machines. If the distance is the cause, set --election-timeout on all nodes to at "
      "least ten times the longest round trip."},
     {FL__CODE_CUT_LINK, "warning", "two nodes do not reach each other",
-     "Both nodes answer here, but at least one of them has no connection to the peer port of the other. The "
-     "cluster works while the leader reaches a majority. But it tolerates fewer failures than the status "
-     "shows.",
+     "Both nodes answer here, but one has no connection to the peer port of the other, or has lost it three times "
+     "within 30 election time-outs. The cluster tolerates fewer failures than the status shows.",
      "The finding has the error that each node got, if it got one. A name may not resolve, or a firewall or a "
-     "route may block one direction or both.",
-     "Check the network between the two peer ports, in both directions."},
-    {FL__CODE_DISK_FULL, "problem", "a disk is full",
-     "There is no space on the node's disk for the next file of its log. The node refuses the writes of its "
-     "clients (FL3005), also as a follower. Reads work until it falls behind. It compacts its log by itself to "
-     "free space. A leader hands over if a majority has space; otherwise all nodes refuse writes.",
-     "The log grew, or something else used the space.",
-     "Free space on the disk of the node's data directory. The node notices this automatically. Delete "
-     "nothing in that directory."},
+     "route may block one direction or both. With a wrong MTU, each connection times out at its first large packet.",
+     "Check the network between the two peer ports, in both directions, and with large packets too."},
+    {FL__CODE_DISK_FULL, "problem", "a disk is full, or a node cannot create files",
+     "The node cannot create the next file of its log, and refuses writes (FL3005). If it lacks space, it compacts "
+     "its log by itself. A leader hands over if a majority has space; otherwise all nodes refuse writes.",
+     "The finding names what the node lacks. Usually the log grew, or something else used the space.",
+     "Follow the finding. The node notices the change automatically. Delete nothing in its data directory."},
     {FL__CODE_UPGRADE, "hint", "an upgrade is not complete",
      "The leader runs a version that knows new formats and new meanings of commands, but the cluster does "
      "not use them yet. Until it does, you can downgrade to the older version.",
@@ -662,7 +659,7 @@ static const struct fl_explanation pages[] = {
      "Decide which cluster continues. Save a backup of the other one, stop its nodes, and let them join with empty "
      "directories."},
     {FL__CODE_RESTORED_WAITS, "problem", "a restored node does not serve beside another cluster",
-     "Each restore or recovery creates a new cluster. Its node does not begin to serve while a node in its list of members has a leader in another cluster, or was restored separately. The other cluster reports this as a warning.",
+     "Each restore or recovery creates a new cluster. Its node does not begin to serve while a node in its list of members has a leader in another cluster, or was restored separately. The other cluster reports this as a warning. The node also waits until it has asked each listed node once; that ends by itself.",
      "The backup was restored on each machine, the old cluster still runs, or a rehearsal has production's list.",
      "Choose the data that continues. Stop all nodes that have other data, move their directories away, and start them with empty ones. For a rehearsal, give the node a list without production's addresses."},
     {FL__CODE_CREATED_TWICE, "problem", "nodes belong to two clusters that have the same id",

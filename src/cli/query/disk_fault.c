@@ -3,8 +3,6 @@
 
 #include "cli/query/survey.h"
 
-#include <string.h>
-
 #define SYNCS_MIN 20
 #define VERY_SLOW_US 500000u /* One such sync counts, however few there were. */
 
@@ -27,10 +25,10 @@ bool fl__disk_lacks_snapshot_space(const struct fl__view *view)
 
 const char *fl__disk_fault(const struct fl__view *view)
 {
-    const bool leads = strcmp(view->role, "leader") == 0; /* A leader also reports the disks of others. */
-    if (view->vitals.is_disk_hung)
+    const struct fl__fault_row *first = fl__faults_first(fl__view_faults(view), FL__SERVE_BESIDE_FIT);
+    if (fl__view_has(view, FL__FAULT(DISK_HUNG)))
         return "hung";
-    if ((strcmp(view->full, "disk") == 0 && !leads) || fl__disk_lacks_snapshot_space(view))
+    if (first == fl__fault_row(FL__NODE_FAULT_DISK_FULL) || fl__disk_lacks_snapshot_space(view))
         return "full";
     return fl__disk_delay_us(view) > 0 ? "slow" : NULL;
 }

@@ -11,6 +11,7 @@
  *   unknown      nobody answers */
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
+#include "cli/query/older_status.h"
 #include "cli/query/refusal.h"
 #include "cli/query/status_reply.h"
 #include "cli/query/succession.h"
@@ -248,44 +249,111 @@ static bool is_up(const struct fl__survey *survey, const struct fl__view *report
            fl__survey_is_gone(survey, view);
 }
 
-bool fl__view_is_quarantined(const struct fl__view *view)
+uint64_t fl__view_faults(const struct fl__view *view)
 {
-    return view->outvoted != 0 && view->fatal == 0 && !view->is_refused && !view->vitals.has_disk_failed &&
-           view->succession != FL_SUCCESSION_STOPPED;
+    if (!view->answers)
+        return 0;
+    return view->lists_faults ? fl__faults_parse(view->fault_words) : fl__older_status_faults(view);
 }
 
-/* The voters, by what keeps them from working. */
+bool fl__view_has(const struct fl__view *view, uint64_t faults)
+{
+    return (fl__view_faults(view) & faults) != 0;
+}
+
+/* What keeps a member from working, in the order of the verdict. */
+enum condition {
+    CATCHING_UP,
+    LAGGING,
+    DAMAGED,
+    QUARANTINED,
+    SUSPENDED,
+    HUNG,
+    FULL,
+    IMPAIRED,
+    SUCCEEDED,
+    REFUSED,
+    STOPPED,
+    WORKING
+};
+
+static const struct {
+    const char *counted, *state; /* In the verdict, and in the member's line. */
+    bool stores;                 /* The member still counts for the quorum. */
+    uint64_t faults; /* A fault that is not listed means DAMAGED or IMPAIRED, by what it forbids. */
+} conditions[] = {
+    [CATCHING_UP] = {"catching up", NULL, true,
+                     FL__FAULT(LOADING) | FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP) | FL__FAULT(REMOVED)},
+    [LAGGING] = {"lagging", NULL, true,
+                 FL__FAULT(LAGGING) | FL__FAULT(APPLIES_LATE) | FL__FAULT(READS_WAIT) |
+                     FL__FAULT(PASSED_OVER)},
+    [DAMAGED] = {"damaged", "damaged", false, 0},
+    [QUARANTINED] = {"quarantined", "quarantined", true, FL__FAULT(QUARANTINED) | FL__FAULT(OUTVOTED)},
+    [SUSPENDED] = {"suspended", "suspended", true,
+                   FL__FAULT(LOAD_FAILED) | FL__FAULT(CALLBACK_STUCK) | FL__FAULT(CANNOT_APPLY) |
+                       FL__FAULT(IN_DOUBT)},
+    [HUNG] = {"with a hung disk", "disk hangs", false, FL__FAULT(DISK_HUNG)},
+    [FULL] = {"with a full disk", "disk full", true, FL__FAULT(DISK_FULL)},
+    [IMPAIRED] = {"impaired", "impaired", true, 0},
+    [SUCCEEDED] = {"stopped by a successor", "has a successor", false, 0},
+    [REFUSED] = {"refused", "refused", false, FL__FAULT(REFUSED)},
+    [STOPPED] = {"stopped at an entry", "stopped", true, FL__FAULT(FATAL_ENTRY)},
+    [WORKING] = {NULL, NULL, true, 0},
+};
+
+/* The node's first fault decides. Members that are all equally slow stay ready, and so count as working. */
+static enum condition own_condition(const struct fl__view *view)
+{
+    const unsigned actions = FL__SERVE | FL__SERVE_BESIDE_FIT | FL__CAMPAIGN;
+    const struct fl__fault_row *first = fl__faults_first(fl__view_faults(view), actions);
+    if (view->succession == FL_SUCCESSION_STOPPED)
+        return SUCCEEDED;
+    for (enum condition k = 0; first != NULL && k < WORKING; k++)
+        if (conditions[k].faults & fl__faults_parse(first->word))
+            return k == LAGGING && view->ready ? WORKING : k;
+    return view->damaged ? DAMAGED : first != NULL ? IMPAIRED : view->ready ? WORKING : CATCHING_UP;
+}
+
+static enum condition condition_of(const struct fl__survey *survey, const struct fl__view *view)
+{
+    if (!view->answers)
+        return view->has_match && fl__survey_behind(survey, view) >= FL__FAR_BEHIND ? CATCHING_UP : WORKING;
+    const enum condition own = fl__refusal_excludes(survey, view) ? REFUSED : own_condition(view);
+    return own == WORKING && !view->voter ? CATCHING_UP : own;
+}
+
+bool fl__view_is_quarantined(const struct fl__view *view)
+{
+    return own_condition(view) == QUARANTINED;
+}
+
+bool fl__view_is_catching_up(const struct fl__view *view)
+{
+    return view->answers && own_condition(view) <= LAGGING;
+}
+
+const char *fl__view_impairment(const struct fl__survey *survey, const struct fl__view *view)
+{
+    return conditions[condition_of(survey, view)].state;
+}
+
+/* The voters. `in` counts those that are up, by their condition. */
 struct tally {
-    unsigned running, cut_off, catching_up, denying;
-    unsigned damaged, stopped, refused, succeeded, hung, full, outvoted, suspended;
+    unsigned running, storing, cut_off, denying, in[WORKING + 1];
 };
 
 static void count_voter(const struct fl__survey *survey, const struct fl__view *view, struct tally *tally)
 {
-    tally->running += view->is_up;
-    tally->denying += view->is_up && fl__view_is_relayed(view) && fl__problem_is_reply(&view->problem);
+    const enum condition condition = condition_of(survey, view);
+    tally->cut_off += !view->is_up && view->answers;
     if (!view->is_up)
-        tally->cut_off += view->answers;
-    else if (!view->answers && view->has_match && fl__survey_behind(survey, view) >= FL__FAR_BEHIND)
-        tally->catching_up++;
-    else if (!view->answers)
-        tally->denying += fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS;
-    else if (view->damaged && view->fatal != 0)
-        tally->stopped++;
-    else if (fl__refusal_excludes(survey, view))
-        tally->refused++;
-    else if (fl__view_is_quarantined(view))
-        tally->outvoted++;
-    else if (view->is_suspended)
-        tally->suspended++;
-    else if (view->damaged)
-        ++*(view->succession == FL_SUCCESSION_STOPPED ? &tally->succeeded : &tally->damaged);
-    else if (view->vitals.is_disk_hung)
-        tally->hung++;
-    else if (strcmp(view->full, "disk") == 0 && !leads(view)) /* A leader also reports the disks of others. */
-        tally->full++;
-    else
-        tally->catching_up += !view->ready || !view->voter;
+        return;
+    tally->running++;
+    tally->storing += conditions[condition].stores;
+    tally->in[condition]++;
+    tally->denying += view->answers
+                          ? fl__view_is_relayed(view) && fl__problem_is_reply(&view->problem)
+                          : fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS;
 }
 
 static void append_count(char *text, size_t size, unsigned count, const char *what)
@@ -310,7 +378,7 @@ static bool has_different_states(const struct fl__survey *survey)
 static const char *find_state_trouble(const struct fl__survey *survey, const struct tally *tally)
 {
     const char *trouble = NULL;
-    if (tally->outvoted + tally->suspended + tally->stopped > 0)
+    if (tally->in[QUARANTINED] + tally->in[SUSPENDED] + tally->in[STOPPED] > 0)
         return NULL;
     if (has_different_states(survey))
         return "nodes have different data";
@@ -323,6 +391,8 @@ static const char *find_state_trouble(const struct fl__survey *survey, const str
             return "results differ from those that callers got";
         if (fl__view_has_failing_machine(view))
             trouble = view->snapshot_failed != 0 ? "snapshots fail" : "a state machine fails";
+        else if (trouble == NULL && view->ready && fl__view_has(view, FL__FAULT(APPLIES_LATE)))
+            trouble = "entries are applied late";
     }
     return trouble;
 }
@@ -343,7 +413,7 @@ static void judge_serving(struct fl__survey *survey, const struct tally *tally, 
         snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is compacted; ",
                  leader->name, leader->full);
     else if (fl__survey_find_long_entry(survey) != NULL)
-        snprintf(full, sizeof full, "reads and writes wait for a %s; ",
+        snprintf(full, sizeof full, "%s waits for a %s; ", fl__survey_find_long_entry(survey)->name,
                  fl__survey_find_long_entry(survey)->applying != 0 ? "long entry" : "callback");
     else if (witness != NULL && witness->succession != FL_SUCCESSION_STOPPED)
         snprintf(full, sizeof full, "two clusters serve; ");
@@ -370,8 +440,8 @@ static void judge_unavailable(struct fl__survey *survey, const struct tally *tal
         survey->is_new = true;
         judge_new(survey);
     } else {
-        const bool is_stopped =
-            tally->stopped + tally->suspended > 0 && survey->up == 0 && tally->running > survey->voters / 2;
+        const bool is_stopped = tally->in[STOPPED] + tally->in[SUSPENDED] > 0 && survey->up == 0 &&
+                                tally->running > survey->voters / 2;
         snprintf(survey->verdict, sizeof survey->verdict, "unavailable: %u of %u up%s%s", tally->running,
                  survey->voters, extra,
                  is_stopped           ? ""
@@ -403,27 +473,18 @@ void fl__survey_judge(struct fl__survey *survey)
         survey->voters++;
         count_voter(survey, view, &tally);
     }
-    /* What a damaged node cannot read it does not acknowledge. One that has stopped at an entry does. */
-    const unsigned majority = survey->voters / 2 + 1,
-                   storing = tally.running - tally.damaged - tally.refused - tally.succeeded - tally.hung;
+    const unsigned majority = survey->voters / 2 + 1;
     /* A leader steps down without a quorum, so a follower that hears its leader vouches for one. */
-    survey->has_quorum = storing >= majority || (is_led && !leads(reporter) && reporter->ready);
-    survey->up = storing - tally.stopped - tally.catching_up - tally.full - tally.outvoted - tally.suspended;
+    survey->has_quorum = tally.storing >= majority || (is_led && !leads(reporter) && reporter->ready);
+    survey->up = tally.in[WORKING];
     survey->tolerates = is_led && survey->up > majority ? survey->up - majority : 0;
     append_count(extra, sizeof extra, tally.cut_off, "cut off");
-    append_count(extra, sizeof extra, is_led ? tally.catching_up : 0, "catching up");
-    append_count(extra, sizeof extra, tally.damaged, "damaged");
-    append_count(extra, sizeof extra, tally.outvoted, "quarantined");
-    append_count(extra, sizeof extra, tally.suspended, "suspended");
-    append_count(extra, sizeof extra, tally.hung, "with a hung disk");
     /* If the leader refuses writes, the verdict names the full disks already. */
-    if (!is_led || survey->views[survey->leader_seen].full_disks[0] == '\0')
-        append_count(extra, sizeof extra, tally.full, "with a full disk");
-    append_count(extra, sizeof extra, tally.succeeded, "stopped by a successor");
-    append_count(extra, sizeof extra, tally.refused, "refused");
-    append_count(extra, sizeof extra, tally.stopped, "stopped at an entry");
+    const bool names_disks = is_led && survey->views[survey->leader_seen].full_disks[0] != '\0';
+    for (enum condition k = is_led ? CATCHING_UP : DAMAGED; k < WORKING; k++)
+        append_count(extra, sizeof extra, k == FULL && names_disks ? 0 : tally.in[k], conditions[k].counted);
     append_count(extra, sizeof extra, tally.denying, "turning this command away");
-    if (is_led && survey->has_quorum && (tally.stopped + tally.suspended == 0 || survey->up > 0) &&
+    if (is_led && survey->has_quorum && (tally.in[STOPPED] + tally.in[SUSPENDED] == 0 || survey->up > 0) &&
         !is_new(survey))
         judge_serving(survey, &tally, extra);
     else

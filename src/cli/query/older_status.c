@@ -43,6 +43,29 @@ void fl__older_status_complete(struct fl__view *view)
         fault->is_expiry = strstr(fault->handshake, "expired") != NULL;
 }
 
+static uint64_t find_state_fault(const struct fl__view *view)
+{
+    if (view->vitals.has_disk_failed || view->vitals.has_lost_files)
+        return view->vitals.has_lost_files ? FL__FAULT(FILES_LOST) : FL__FAULT(DISK_FAILED);
+    return view->fatal != 0   ? FL__FAULT(FATAL_ENTRY)
+           : view->is_refused ? FL__FAULT(REFUSED)
+           : view->outvoted != 0
+               ? (view->is_embedded && !view->damaged ? FL__FAULT(OUTVOTED) : FL__FAULT(QUARANTINED))
+           : view->is_suspended    ? (view->is_in_doubt ? FL__FAULT(IN_DOUBT) : FL__FAULT(CANNOT_APPLY))
+           : view->is_data_damaged ? FL__FAULT(DATA_DAMAGED)
+           : view->damaged         ? FL__FAULT(FAILED)
+                                   : 0;
+}
+
+/* The full disks of a leader may be those of other members. An older node does not time its applying. */
+uint64_t fl__older_status_faults(const struct fl__view *view)
+{
+    const bool is_full = strcmp(view->full, "disk") == 0 && strcmp(view->role, "leader") != 0;
+    return find_state_fault(view) | (view->vitals.is_disk_hung ? FL__FAULT(DISK_HUNG) : 0) |
+           (is_full ? FL__FAULT(DISK_FULL) : 0) | (strcmp(view->full, "log") == 0 ? FL__FAULT(LOG_FULL) : 0) |
+           (view->ready && view->commit >= view->applied + FL__FAR_BEHIND ? FL__FAULT(APPLIES_LATE) : 0);
+}
+
 void fl__older_status_note_event(struct fl__view *view, const cJSON *event)
 {
     if (view->level_known < CODES_LEVEL && fl__json_integer(event, "index") == view->snapshot &&

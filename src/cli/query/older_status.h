@@ -5,11 +5,15 @@
 #ifndef FL_CLI_QUERY_OLDER_STATUS_H
 #define FL_CLI_QUERY_OLDER_STATUS_H
 
+#include <stdint.h>
+
 struct cJSON;
 struct fl__view;
 
 /* Completes a view that has just been read from a node's status. */
 void fl__older_status_complete(struct fl__view *view);
+/* The faults of a node whose status does not list them, as in base/faults.h. */
+uint64_t fl__older_status_faults(const struct fl__view *view);
 /* Completes the view from one of the node's events. */
 void fl__older_status_note_event(struct fl__view *view, const struct cJSON *event);
 

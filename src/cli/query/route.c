@@ -79,9 +79,12 @@ static bool maybe_drop_probe(struct fl__route *route, const struct fl__problem *
 /* With `--reads stale`, a node without a leader goes on answering, and never has a new write. */
 static const char *find_obstacle(const struct fl__view *view)
 {
+    const uint64_t brief = FL__FAULT(CATCHING_UP) | FL__FAULT(LOADING);
+    const struct fl__fault_row *fault = fl__faults_why_unready(fl__view_faults(view) & ~brief);
     return view->damaged             ? "it is out of service"
            : view->drained           ? "it is drained"
            : view->leader[0] == '\0' ? "it has no leader"
+           : fault != NULL           ? fault->cause
                                      : NULL;
 }
 

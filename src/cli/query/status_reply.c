@@ -100,6 +100,7 @@ static void read_own(const cJSON *json, struct fl__view *out)
 #define NODE READ_FIELD
 #include "base/status_fields.inc"
     out->answers = true;
+    out->lists_faults = fl__json_item(json, "faults") != NULL;
     out->has_application_version = fl__json_has_number(json, "application_version");
     out->succession = parse_succession(out->succession_word);
     (void)fl_address_split(out->peer_listen, NULL, &out->peer_port);

@@ -14,6 +14,7 @@
 #include <fairlead/backup.h>
 #include <fairlead/node.h>
 
+#include "base/faults.h"
 #include "cli/query/placement.h"
 #include "client/client.h"
 
@@ -27,6 +28,9 @@ struct fl__link_fault {
     char dial_error[96];                 /* Why its last attempt to connect failed; empty: none did. */
     char handshake[192];                 /* Why its last TLS handshake failed; empty: none did. */
     bool is_expiry;                      /* That was because a certificate has expired. */
+    /* From its events, if it was asked: how often it has lost the connection lately, and the last text. */
+    unsigned breaks;
+    char last_break[128];
 };
 
 /* Declares the member for one row of base/status_fields.inc. */
@@ -74,6 +78,7 @@ struct fl__view {
 #define NODE FL__STATUS_FIELD
 #include "base/status_fields.inc"
     bool has_application_version;
+    bool lists_faults;                /* Its status has "faults": see fl__view_faults(). */
     char announced[FL_ADDRESS_MAX];   /* Where it says that clients reach it. */
     uint16_t peer_port;               /* On which it listens; 0: it has not said. */
     char peer_listed[FL_ADDRESS_MAX]; /* Where another member looks for it; empty: none has said. */
@@ -236,8 +241,17 @@ static inline bool fl__view_has_other_log(const struct fl__view *view)
 bool fl__survey_has_long_entry(const struct fl__survey *survey, const struct fl__view *view);
 /* The first such member; NULL: there is none. */
 const struct fl__view *fl__survey_find_long_entry(const struct fl__survey *survey);
+
+/* The faults that the node reports, as in base/faults.h. Those of an older node follow from its flags. */
+uint64_t fl__view_faults(const struct fl__view *view);
+bool fl__view_has(const struct fl__view *view, uint64_t faults); /* Any of them. */
 /* The node is out of service only because its data is outvoted. It still votes, and stores the log. */
 bool fl__view_is_quarantined(const struct fl__view *view);
+/* The node is not ready, and has no fault of its disk or its state. So waiting may help. */
+bool fl__view_is_catching_up(const struct fl__view *view);
+/* A fault of the node's disk or state in a word or two, such as "suspended"; NULL: it has none. */
+const char *fl__view_impairment(const struct fl__survey *survey, const struct fl__view *view);
+
 /* Its own results differ from those that callers got, and no stop at an entry says so. */
 static inline bool fl__view_has_other_results(const struct fl__view *view)
 {

@@ -51,6 +51,7 @@ WORDING(NEW_NODE,
 
 /* Causes, effects and other remedies. */
 WORDING(DISK_WORKS, "the process exits. Then restart the node, unless a supervisor does", "restart the node")
+WORDING(FILES_RETURN, "serves again by itself", "serves again, or says that a restart is enough")
 WORDING(STATE_FAILS, "if memory is short, give the node more (ulimit, cgroup); after a rollback, start the newer version",
         "if a callback hangs, find what it waits for in a stack trace. Otherwise remove the cause that its program has "
         "logged, or start a corrected program")
@@ -64,10 +65,7 @@ WORDING(LOGIN_DIFFERS,
         "compare its certificates with those of the other nodes")
 WORDING(TOO_MANY_CLIENTS, "it has reached maxclients", "its admin port accepts no more")
 WORDING(OTHER_APPLICATION, "is no Fairlead server", "runs another application")
-WORDING(DIFFERENCE, "which keys", "more")
 WORDING(DIFFERING, "which keys differ", "more")
-WORDING(CLOCKS_MATTER, "keys with an absolute expiry time may expire too early or too late",
-        "the dates in the log's entries may be wrong")
 WORDING(DRAIN_DONE, "has no clients", "its program decides about its clients")
 WORDING(UNDRAINED, "accepts clients", "is no longer drained")
 WORDING(DRAINED, "it votes, but refuses clients and does not lead", "it votes, but does not lead")

@@ -1,40 +1,10 @@
 /* status.c - `status`: one line per node, and a verdict that is also the exit code.
  *
- * The JSON form is one object:
- *     health      "healthy", "degraded", "unavailable", "unknown"
- *     verdict     the same with its reasons, for people
- *     cluster_id  32 hexadecimal digits, or null
- *     application   the name of the nodes' state machine, or null
- *     embedded      whether another program than the server runs the nodes; then also:
- *     state         "memory", "disk" or "none" (no snapshots); else null
- *     group         the value of --group, as text; or null
- *     leader      its name, or null
- *     term        the leader's, or null
- *     voters, up, tolerates   numbers
- *     level       of formats and commands, as the leader uses it (`fairlead upgrade`), or null
- *     has_lease   whether the leader has a lease for reads; null without a leader, or if no node has leases
- *     clocks_apart_us   how far the nodes' wall clocks are apart, if that is more than a second; else null
- *     log_ahead_us      the same of the cluster's date and the leader's clock; negative: the date is behind
- *     users             how many there are (ACL USERS), or null
- *     default_password  "file" (that of --password-file, if there is one), "acl" (what ACL SETUSER has set),
- *                       or null
- *     different         array of pairs of names: these nodes had different data after the same entry
- *     preference        null, or which members should lead: zone (or null), members (array of names)
- *     nodes       array, in the order of the configuration; what is not known is null:
- *       zone, preferred (it should lead),
- *       kind ("voter", "learner", "joining", "leaving"), name, listen (Redis port), role ("leader",
- *       "follower", ..., "down", "?"), up (the cluster reaches it), answers (this command does), term, pid,
- *       last, durable, commit, applied, behind, ready, damaged, damage, fatal (the entry at which it has
- *       stopped, or 0), relay (the member through which it answers, if it does not at `listen`), applying
- *       (the long entry that it is applying, or 0), applying_us (for how long), id, peer, web, https (whether
- *       the web port speaks it), version, level_known, problem (why it does not answer at `listen`), drained
- *       (it takes no clients), compacted (up to here its entries are in snapshots only), snapshot (the last
- *       entry of the newest one), snapshot_size (bytes), jobs (an array: kind, peer, done, size, time_us; the
- *       kinds are "save", "load", "get", "give"), and the fields of add_machine(), which
- *       docs/reference/json-output.md explains */
+ * docs/reference/json-output.md specifies the JSON form. */
 #include "cli/show/status.h"
 
 #include "cli/common/advice.h"
+#include "cli/common/cli.h"
 #include "cli/common/json.h"
 #include "cli/common/settings.h"
 #include "cli/common/shared_options.h"
@@ -44,16 +14,13 @@
 #include "cli/doctor/divergence.h"
 #include "cli/doctor/doctor.h"
 #include "cli/doctor/fatal.h"
-#include "cli/doctor/long_entry.h"
 #include "cli/query/disk_fault.h"
 #include "cli/query/embedded.h"
 #include "cli/query/member_wait.h"
 #include "cli/query/progress.h"
 #include "cli/query/refusal.h"
-#include "cli/query/remedy.h"
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
-#include "cli/query/wording.h"
 #include "cli/show/group_summary.h"
 
 #include <stdlib.h>
@@ -89,6 +56,11 @@ static void add_machine(cJSON *json, const struct fl__view *view)
     fl__json_add_integer(json, "results_differ", view->results_differ);
     fl__json_add_text(json, "results_detail", view->results_detail);
     fl__json_add_integer(json, "overruled", view->overruled);
+    fl__json_add_text(json, "unready", view->unready);
+    cJSON *faults = cJSON_AddArrayToObject(json, "faults");
+    for (enum fl__fault_id id = 0; id < FL__NODE_FAULT_COUNT; id++)
+        if (fl__view_faults(view) >> id & 1)
+            cJSON_AddItemToArray(faults, cJSON_CreateString(fl__fault_row(id)->word));
     cJSON_AddBoolToObject(json, "in_doubt", view->is_in_doubt);
     cJSON_AddBoolToObject(json, "suspended", view->is_suspended);
     cJSON_AddBoolToObject(json, "fatal_is_difference", view->fatal_is_difference);
@@ -274,16 +246,8 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
         snprintf(out, size, "cut off");
     else if (view->fatal != 0)
         snprintf(out, size, "stopped at %llu", (unsigned long long)view->fatal);
-    else if (view->succession == FL_SUCCESSION_STOPPED)
-        snprintf(out, size, "has a successor");
-    else if (fl__refusal_excludes(survey, view))
-        snprintf(out, size, "refused");
-    else if (view->is_suspended)
-        snprintf(out, size, "suspended");
-    else if (view->damaged)
-        snprintf(out, size, fl__view_is_quarantined(view) ? "quarantined" : "damaged");
-    else if (view->vitals.is_disk_hung)
-        snprintf(out, size, "disk hangs");
+    else if (fl__view_impairment(survey, view) != NULL)
+        snprintf(out, size, "%s", fl__view_impairment(survey, view));
     else if (view->is_opening)
         snprintf(out, size, "reading its log");
     else if (survey->is_new && fl__survey_missing(survey, missing, sizeof missing) == 1)
@@ -294,6 +258,9 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
         snprintf(out, size, "waits for others");
     else if (view->drained || view->certificate_problem[0] != '\0')
         snprintf(out, size, "accepts no clients");
+    else if (fl__view_has(view, FL__FAULT(APPLIES_LATE)) && view->commit > view->applied)
+        snprintf(out, size, "%llu to apply%s", (unsigned long long)(view->commit - view->applied),
+                 part_of(view));
     else if (node == survey->leader)
         out[0] = '\0';
     else if (behind > 0)
@@ -373,6 +340,10 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
 {
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
+        const uint64_t faults =
+            fl__view_faults(view) & ~(FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP) | FL__FAULT(LOADING));
+        const struct fl__fault_row *fault =
+            fl__faults_first(faults, FL__SERVE | FL__SERVE_BESIDE_FIT | FL__CAMPAIGN);
         if (fl__view_is_relayed(view) && view->problem.cause != FL__CAUSE_NONE)
             fprintf(out, "  %s answers only through %s; at %s: %s\n", view->name, view->relay.name,
                     view->address, view->problem.text);
@@ -388,16 +359,14 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
         else if (fl__survey_is_gone(survey, view))
             fprintf(out, "  %s is %s\n", view->name,
                     view->last > 0 ? "no longer a member: stop it" : "not a member yet");
-        else if (view->fatal != 0)
-            fprintf(out, "  %s: %.*s\n", view->name, (int)strcspn(view->damage, ";"), view->damage);
-        else if (fl__view_is_quarantined(view))
-            fprintf(out, "  %s is quarantined: %s\n", view->name,
-                    view->damaged || !view->is_embedded ? view->damage
-                                                        : "a majority has other data, but it still serves");
+        else if (fl__view_has(view, FL__FAULT(FATAL_ENTRY)) || fl__view_is_quarantined(view))
+            continue; /* A finding has the reason. */
         else if (view->damaged && !view->is_suspended)
             fprintf(out, "  %s%s: %s\n", view->name,
                     view->is_refused || view->succession == FL_SUCCESSION_STOPPED ? "" : " is damaged",
                     view->damage);
+        else if (fault != NULL && !view->is_suspended)
+            fprintf(out, "  %s%s: %s\n", view->name, view->ready ? "" : " is not ready", fault->cause);
     }
     if (fl__survey_is_partial(survey))
         fprintf(out, "  the other nodes may work, if they are only out of reach from here\n");
@@ -418,69 +387,15 @@ static void print_refusals(const struct fl__survey *survey, FILE *out)
                 fprintf(out, "  %s\n", fl__refusal_text(&refusal, text));
 }
 
-/* What the weekly reading found last time, if that was anything. */
-static void print_scrubs(const struct fl__survey *survey, FILE *out)
-{
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        const struct fl__vitals *vitals = &view->vitals;
-        if (!view->answers || vitals->scrub_found == 0 || vitals->wall_us < vitals->scrubbed_us)
-            continue;
-        fprintf(out, "  disks: %s scrubbed its data %s ago, and found %llu damaged parts\n", view->name,
-                FL__TIME_TEXT(vitals->wall_us - vitals->scrubbed_us),
-                (unsigned long long)vitals->scrub_found);
-    }
-}
-
 /* A slow disk is named only where it explains a lag. */
 static void print_disks(const struct fl__survey *survey, FILE *out)
 {
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        const char *fault = view->answers ? fl__disk_fault(view) : NULL;
+        const bool is_named = !view->damaged && fl__view_impairment(survey, view) != NULL;
+        const char *fault = view->answers && !is_named ? fl__disk_fault(view) : NULL;
         if (fault != NULL && (view->damaged || !view->ready || fl__survey_behind(survey, view) > 0))
             fprintf(out, "  disks: %s has a %s disk\n", view->name, fault);
     }
-}
-
-static void print_losses(const struct fl__survey *survey, const char *program, const char *options, FILE *out)
-{
-    for (unsigned i = 0; i < survey->count; i++)
-        if (fl__disk_has_lost(&survey->views[i]))
-            fprintf(out, "  disks: %s came back with an older state of its disk: see %s doctor%s\n",
-                    survey->views[i].name, program, options);
-}
-
-static void print_drains(const struct fl__survey *survey, const char *program, const char *options, FILE *out)
-{
-    for (unsigned i = 0; i < survey->count; i++)
-        if (fl__remedy_is_drained(survey, &survey->views[i]))
-            fprintf(out, "  %s is drained: to undo that, use %s drain %s --undo%s\n", survey->views[i].name,
-                    program, survey->views[i].name, options);
-}
-
-static void print_certificates(const struct fl__survey *survey, const char *program, const char *options,
-                               FILE *out)
-{
-    for (unsigned i = 0; i < survey->count; i++) {
-        char when[64];
-        if (fl__certificate_says(&survey->views[i], when, sizeof when))
-            fprintf(out, "  the certificate of %s %s: to see how to renew it, use %s doctor%s\n",
-                    survey->views[i].name, when, program, options);
-        if (fl__certificate_trouble(&survey->views[i]) != NULL)
-            fprintf(out, "  %s %s: to see why, use %s doctor%s\n", survey->views[i].name,
-                    fl__certificate_trouble(&survey->views[i]), program, options);
-    }
-}
-
-static void print_differences(const struct fl__survey *survey, const char *program, const char *options,
-                              FILE *out)
-{
-    struct fl__divergences differences;
-    fl__divergences_judge(survey, &differences);
-    for (unsigned k = 0; k < differences.count; k++)
-        fprintf(out, "  %s and %s have different data: to see %s, use %s doctor%s\n",
-                survey->views[differences.list[k].one].name, survey->views[differences.list[k].other].name,
-                FL__WORDING(survey, DIFFERENCE), program, options);
 }
 
 static void print_machines(const struct fl__survey *survey, FILE *out)
@@ -493,9 +408,6 @@ static void print_machines(const struct fl__survey *survey, FILE *out)
         else if (view->snapshot_failed != 0)
             fprintf(out, "  %s: its snapshot of entry %llu has failed\n", view->name,
                     (unsigned long long)view->snapshot_failed);
-        if (fl__view_has_other_results(view))
-            fprintf(out, "  %s computes other results than callers got%s\n", view->name,
-                    view->is_in_doubt ? ", and waits for a comparison of states" : "");
     }
 }
 
@@ -515,36 +427,6 @@ static void print_application_versions(const struct fl__survey *survey, FILE *ou
     }
     if (is_set)
         fprintf(out, "  application version: %s\n", list);
-}
-
-/* Which is no matter of health: what is written is safe, and what expires does so at another time. */
-static void print_drift(const struct fl__survey *survey, FILE *out)
-{
-    struct fl__clock_drift drift;
-    fl__clock_drift_measure(survey, &drift);
-    if (drift.ahead != NULL)
-        fprintf(out, "  clocks: %s is %s ahead of %s\n", drift.ahead->name, FL__TIME_TEXT(drift.apart_us),
-                drift.behind->name);
-    if (drift.leader != NULL)
-        fprintf(out, "  clocks: the cluster's wall clock is %s %s %s\n", FL__TIME_TEXT(drift.log_us),
-                drift.is_log_ahead ? "ahead of" : "behind", drift.leader->name);
-    if (drift.ahead != NULL || drift.leader != NULL)
-        fprintf(out, "  %s: let all machines use the same time server\n", FL__WORDING(survey, CLOCKS_MATTER));
-}
-
-/* Some nodes know more than the cluster uses. */
-static void print_upgrade(const struct fl__survey *survey, const char *program, const char *options,
-                          FILE *out)
-{
-    uint64_t level = 0, known = 0;
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        level = view->level > level ? view->level : level;
-        known = view->level_known > known ? view->level_known : known;
-    }
-    if (known > level && survey->leader < survey->count) /* Before that, nodes may not know the level yet. */
-        fprintf(out, "  an upgrade is not complete: to see what is missing, use %s upgrade check%s\n",
-                program, options);
 }
 
 /* Which password the default user has, if that is not the file's any more. */
@@ -583,14 +465,65 @@ static void print_application(const struct fl__survey *survey, FILE *out)
         return;
     fprintf(out, "  application: %s%s%s, %s\n", view->application[0] != '\0' ? view->application : "unnamed",
             group != NULL ? ", group " : "", group != NULL ? group : "",
-            view->waiting[0] != '\0'                  ? "not a member yet"
-            : strcmp(view->state_kind, "memory") == 0 ? "with its state in memory"
-            : strcmp(view->state_kind, "disk") == 0   ? "with its state on disk"
-                                                      : "without snapshots");
+            view->waiting[0] != '\0' && !view->is_asking ? "not a member yet"
+            : strcmp(view->state_kind, "memory") == 0    ? "with its state in memory"
+            : strcmp(view->state_kind, "disk") == 0      ? "with its state on disk"
+                                                         : "without snapshots");
+}
+
+/* The remedies of these findings are short, or urgent. Their alternatives are left to `doctor`. */
+static void print_finding(const struct fl__exam *exam, const struct fl__finding *finding, FILE *out)
+{
+    const uint32_t code = finding->code;
+    const bool has_facts = code == FL__CODE_STOPPED_AT_ENTRY || code == FL__CODE_LONG_ENTRY ||
+                           code == FL__CODE_CLOCKS || code == FL__CODE_LEFT_DRAINED ||
+                           code == FL__CODE_UPGRADE;
+    unsigned k = 0;
+    if (finding->gravity == FL__HINT && !has_facts)
+        return;
+    fprintf(out, "  %s", finding->title);
+    for (; has_facts && k < finding->fact_count && strcmp(finding->facts[k].label, "or") != 0; k++)
+        fprintf(out, "\n    %s", finding->facts[k].text);
+    if (k < finding->fact_count)
+        fprintf(out, "%s to see more, use %s doctor%s", has_facts ? "\n   " : ":", exam->program,
+                exam->options);
+    fputc('\n', out);
+}
+
+void fl__status_findings(const struct fl__survey *survey, const char *program, const char *options,
+                         const uint32_t *codes, FILE *out)
+{
+    struct fl__divergences differences;
+    struct fl__exam *exam = calloc(1, sizeof *exam);
+    struct fl__findings *findings = malloc(sizeof *findings);
+    if (exam != NULL && findings != NULL) {
+        exam->survey = *survey;
+        exam->differences = &differences;
+        exam->program = program;
+        snprintf(exam->options, sizeof exam->options, "%s", options);
+        fl__divergences_judge(survey, &differences);
+        for (fl__rules_apply(exam, findings); *codes != 0; codes++)
+            for (unsigned k = 0; k < findings->count; k++)
+                if (findings->list[k].code == *codes)
+                    print_finding(exam, &findings->list[k], out);
+    }
+    free(exam);
+    free(findings);
 }
 
 void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out)
 {
+    static const uint32_t noted[] = {FL__CODE_STOPPED_AT_ENTRY,
+                                     FL__CODE_LONG_ENTRY,
+                                     FL__CODE_DIFFERENT,
+                                     FL__CODE_CLOCKS,
+                                     FL__CODE_SCRUBBED,
+                                     FL__CODE_LOST,
+                                     FL__CODE_LEFT_DRAINED,
+                                     FL__CODE_CERTIFICATE,
+                                     FL__CODE_BAD_CERTIFICATE,
+                                     FL__CODE_UPGRADE,
+                                     0};
     char program[FL__WORD_SIZE];
     fl__program(program);
     print_application(survey, out);
@@ -599,17 +532,9 @@ void fl__status_notes(const struct fl__survey *survey, const char *options, FILE
     print_reasons(survey, out);
     print_machines(survey, out);
     print_refusals(survey, out);
-    fl__fatal_entry_print(survey, program, options, out);
-    fl__long_entry_print(survey, program, options, out);
-    print_differences(survey, program, options, out);
+    fl__status_findings(survey, program, options, noted, out);
     fl__jobs_print(survey, out, "  ", "\n");
-    print_drift(survey, out);
     print_disks(survey, out);
-    print_scrubs(survey, out);
-    print_losses(survey, program, options, out);
-    print_drains(survey, program, options, out);
-    print_certificates(survey, program, options, out);
-    print_upgrade(survey, program, options, out);
     print_users(survey, out);
     print_preference(survey, out);
     print_lease(survey, program, options, out);

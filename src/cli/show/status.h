@@ -20,5 +20,8 @@ enum fl__colour fl__status_colour(const struct fl__survey *survey, unsigned node
 void fl__status_verdict(const struct fl__survey *survey, FILE *out, bool colours);
 /* What goes on and what is wrong, a line each. */
 void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out);
+/* Prints as notes the findings of `doctor` that have these codes. The list ends with 0. */
+void fl__status_findings(const struct fl__survey *survey, const char *program, const char *options,
+                         const uint32_t *codes, FILE *out);
 
 #endif

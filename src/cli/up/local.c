@@ -146,7 +146,7 @@ static bool has_quorum(const struct one *one)
 static bool is_settled(const struct fl__survey *survey)
 {
     for (unsigned i = 0; i < survey->count; i++) {
-        if (survey->views[i].answers && !survey->views[i].ready && !survey->views[i].damaged)
+        if (fl__view_is_catching_up(&survey->views[i]))
             return false;
     }
     return survey->health != FL__UNAVAILABLE;
@@ -217,7 +217,8 @@ static int wait_for_node(struct one *one)
         /* The leader may have answered this survey before the node connected to it, or before it won. */
         bool is_done = view->ready && view->is_up && one->survey.leader_seen < one->survey.count &&
                        (!one->cluster.nodes[one->node].joined || fl__member_is_settled(&one->survey, view));
-        if (view->answers && (is_done || view->damaged || !has_quorum(one)))
+        if (view->answers &&
+            (is_done || (!view->ready && !fl__view_is_catching_up(view)) || !has_quorum(one)))
             return FL__EXIT_OK;
         if (fl__now() >= end)
             return say_start_failed(one, view);

@@ -450,7 +450,7 @@ static bool all_ready(const struct up *up)
         const struct fl__view *view = &survey->views[i];
         if (!is_awaited(up, i))
             continue;
-        if (!view->answers || (!view->damaged && (!view->founded || !view->ready)))
+        if (!view->answers || fl__view_is_catching_up(view) || (view->ready && !view->founded))
             return false;
         if (up->is_lost[i] && !fl__member_is_settled(survey, view))
             return false;
@@ -464,7 +464,7 @@ static bool all_applied(const struct up *up, uint64_t index)
         const struct fl__view *view = &up->survey.views[i];
         if (!is_awaited(up, i))
             continue;
-        if (!view->answers || (!view->damaged && view->applied < index))
+        if (!view->answers || (fl__view_impairment(&up->survey, view) == NULL && view->applied < index))
             return false;
     }
     return true;

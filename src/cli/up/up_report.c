@@ -1,9 +1,9 @@
 /* up_report.c - what `up` prints of a cluster that runs: its nodes, and commands to try. */
 #include "cli/common/advice.h"
+#include "cli/common/cli.h"
 #include "cli/common/settings.h"
 #include "cli/common/verb.h"
 #include "cli/doctor/fatal.h"
-#include "cli/doctor/long_entry.h"
 #include "cli/query/survey.h"
 #include "cli/show/status.h"
 #include "cli/up/serve_options.h"
@@ -22,8 +22,8 @@ void fl__up_print_entry_advice(struct up *up, FILE *out)
     char options[FL__ADVICE_SIZE] = "";
     fl__advice_option(&up->call->settings, "dir", options, sizeof options);
     fl__fatal_entry_describe(&up->survey, &up->asker);
-    fl__fatal_entry_print(&up->survey, up->call->program, options, out);
-    fl__long_entry_print(&up->survey, up->call->program, options, out);
+    fl__status_findings(&up->survey, up->call->program, options,
+                        (const uint32_t[]){FL__CODE_STOPPED_AT_ENTRY, FL__CODE_LONG_ENTRY, 0}, out);
 }
 
 void fl__up_print_nodes(const struct fl__survey *survey)
@@ -43,6 +43,8 @@ void fl__up_print_nodes(const struct fl__survey *survey)
             printf("stopped at entry %llu\n", (unsigned long long)view->fatal);
         else if (!view->answers || view->damaged)
             printf("%s\n", view->answers ? view->damage : view->problem.text);
+        else if (view->unready[0] != '\0')
+            printf("%s\n", view->unready);
         else if (i == survey->leader)
             printf("term %llu\n", (unsigned long long)view->term);
         else if (behind == 0)

@@ -185,6 +185,16 @@ static const struct listed *find_rival(const struct fl__rivals *rivals)
     return found;
 }
 
+/* The first listed node that keeps this one from serving (R1); NULL: none does. */
+static const struct listed *find_awaited(const struct fl_node *node)
+{
+    const struct fl__rivals *rivals = node->rivals;
+    for (uint32_t k = 0; rivals && k < rivals->count && is_before_service(node); k++)
+        if (!rivals->listed[k].is_probed || rivals->listed[k].is_rival)
+            return &rivals->listed[k];
+    return NULL;
+}
+
 static enum fl_succession state_of(const struct fl_node *node, const struct listed *rival)
 {
     if (!rival || node->is_failed)
@@ -227,15 +237,19 @@ static void report(struct fl_node *node, struct fl__rivals *rivals)
 {
     const struct listed *rival = find_rival(rivals);
     const enum fl_succession state = state_of(node, rival);
-    char waiting[sizeof rivals->waiting];
-    if (state == FL_SUCCESSION_WAITS) {
+    const struct listed *awaited = node->is_failed ? NULL : find_awaited(node);
+    char waiting[sizeof rivals->waiting] = "";
+    if (state == FL_SUCCESSION_WAITS)
         describe_wait(node, rival, waiting, sizeof waiting);
-        if (strcmp(waiting, rivals->waiting) != 0)
-            fl__say(&node->log, FL_LOG_ERROR, "%s", waiting);
-        memcpy(rivals->waiting, waiting, strlen(waiting) + 1);
-    } else {
-        rivals->waiting[0] = '\0';
-    }
+    else if (awaited)
+        (void)snprintf(
+            waiting, sizeof waiting,
+            "asks %s at %s whether another cluster runs, before it serves its restored data. With a "
+            "silent name server, that can take half a minute",
+            awaited->member.name, awaited->member.address);
+    if (waiting[0] != '\0' && strcmp(waiting, rivals->waiting) != 0)
+        fl__say(&node->log, rival ? FL_LOG_ERROR : FL_LOG_INFO, "%s", waiting);
+    memcpy(rivals->waiting, waiting, strlen(waiting) + 1);
     if (state == FL_SUCCESSION_RIVAL_RUNS && rivals->logged != state)
         fl__say(
             &node->log, FL_LOG_ERROR,
@@ -262,11 +276,7 @@ void fl__rivals_look(struct fl_node *node)
 
 bool fl__rivals_must_wait(const struct fl_node *node)
 {
-    const struct fl__rivals *rivals = node->rivals;
-    for (uint32_t k = 0; rivals && k < rivals->count && is_before_service(node); k++)
-        if (!rivals->listed[k].is_probed || rivals->listed[k].is_rival)
-            return true;
-    return false;
+    return find_awaited(node) != NULL;
 }
 
 const char *fl__rivals_waiting(const struct fl_node *node)

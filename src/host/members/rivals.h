@@ -25,7 +25,7 @@ void fl__rivals_hear(struct fl_node *node, const struct fl__hello *hello);
 bool fl__rivals_is_newly_restored(const struct fl_node *node);
 /* Whether the node must not create its core yet. */
 bool fl__rivals_must_wait(const struct fl_node *node);
-/* The rival for which the node waits, and the remedy, as a sentence without the node's name; or "". */
+/* The probe or the rival for which the node waits, as a sentence without the node's name; or "". */
 const char *fl__rivals_waiting(const struct fl_node *node);
 /* Call it after fl__succession_fill_status(), whose findings take precedence. */
 void fl__rivals_fill_status(const struct fl_node *node, struct fl_node_status *out);

@@ -325,6 +325,8 @@ TEST(test_nodes_that_were_restored_or_recovered_separately_wait_also_after_a_res
         fl__world_link(world, 1 + n, 4, false);
         start(n, FOUR);
     }
+    run(SECOND);
+    assert_true(says(0, "whether another cluster runs"));
     for (uint32_t restarted = 0; restarted < 3; restarted++) {
         run(10 * SECOND);
         for (uint32_t n = 0; n < 3; n++)

@@ -399,7 +399,7 @@ static void test_the_doctor_tells_of_repaired_damage_and_of_an_old_copy_that_was
     have_done(place, "rm -r n3 && mv ../copy n3");
     RUN(place, "start", "n3", "--timeout", PATIENCE);
     wait_for_status(place, 0);
-    assert_said(place, "disks: n3 came back with an older state of its disk: see ");
+    assert_said(place, "n3 came back with an older state of its disk: to see ");
     assert_runs(place, 5, "doctor", "--timeout", "60s");
     assert_said(place, "warning: n3 came back with an older state of its disk [FL4024]");
     assert_said(place, "never restore an old copy of a data directory");

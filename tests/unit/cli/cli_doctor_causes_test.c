@@ -131,7 +131,7 @@ TEST(test_valid_passwords_are_compared_with_the_files)
     assert_int_equal(findings.list[0].gravity, FL__WARNING);
     ASSERT_FOUND(make_passwords("+" TAG_A "-" TAG_B), 4046);
     assert_int_equal(findings.list[0].gravity, FL__HINT);
-    ASSERT_FOUND(make_passwords("+" TAG_B), 4047, 4046);
+    ASSERT_FOUND(make_passwords("+" TAG_B), 4046, 4047);
     struct fl__exam *exam = make_passwords("+" TAG_A "+" TAG_B);
     memcpy(exam->survey.views[2].vitals.password_tag, TAG_B, sizeof TAG_B);
     ASSERT_FOUND(exam, 4042);

@@ -233,14 +233,10 @@ static void test_a_date_that_is_not_the_leaders_is_told(void **state)
     exam->survey.views[0].vitals.log_us = NOW + 720 * 60 * MINUTE;
     ASSERT_FOUND(exam, 4004);
     assert_says("the cluster's wall clock is 30.0 days ahead of the clock of the leader n1");
-    assert_says("keys may expire too early or too late"); /* It is an older cluster. */
     exam = make_exam(3);
     exam->survey.views[0].vitals.log_us = NOW - 5 * MINUTE;
-    for (unsigned k = 0; k < 3; k++)
-        exam->survey.views[k].level = exam->survey.views[k].level_known = 2;
     ASSERT_FOUND(exam, 4004);
     assert_says("the cluster's wall clock is 5.0 min behind the clock of the leader n1");
-    assert_says("absolute expiry times follow the clocks of a majority");
 }
 
 static void test_what_is_nearly_full_is_told(void **state)

@@ -104,7 +104,7 @@ TEST(test_top_names_the_application_and_has_no_columns_of_the_server)
     char *text = fl__top_render(poll, &(struct fl__look){.width = 160, .height = 24, .interval = 1000000});
     assert_non_null(strstr(text, "application: queue, with its state on disk"));
     assert_non_null(strstr(text, "APPLIED"));
-    assert_non_null(strstr(text, "n3 is quarantined: a majority has other data"));
+    assert_non_null(strstr(text, "n3 is quarantined: to see more"));
     static const char *const absent[] = {"WRITES/S", "CLIENTS", "MEMORY", "writes"};
     for (size_t k = 0; k < sizeof absent / sizeof absent[0]; k++)
         assert_null(strstr(text, absent[k]));

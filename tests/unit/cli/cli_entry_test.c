@@ -99,7 +99,7 @@ static void test_more_memory_is_advised_before_a_skip(void **state)
     stop_all(false, 8);
     exam.survey.views[1].is_out_of_memory = true;
     assert_has(take_notes(),
-               "with more memory (ulimit, cgroup)\n  if they stay stopped, use fairlead skip 12 --retry");
+               "with more memory (ulimit, cgroup)\n    if they stay stopped: fairlead skip 12 --retry");
     assert_null(strstr(notes, "fairlead skip 12" OPTIONS));
 }
 

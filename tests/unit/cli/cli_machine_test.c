@@ -47,7 +47,7 @@ TEST(test_a_failing_callback_comes_before_a_slow_disk)
     exam->survey.views[0].vitals.sync_p99_us = 163840;
     ASSERT_FOUND(exam, 4002, 4006, 4057, 4057, 4057);
     assert_says("follow FL4057");
-    assert_int_equal(findings.causes[0].code, 4057);
+    assert_non_null(strstr(findings.list[0].facts[3].text, "FL4057"));
     assert_non_null(strstr(findings.list[2].facts[2].text, "stack trace"));
 }
 
@@ -109,7 +109,7 @@ TEST(test_other_results_are_not_healthy_and_may_be_harmless)
     exam->survey.views[1].ready = false;
     assert_true(status_has(exam, "degraded: 3 of 3 up, 1 suspended"));
     ASSERT_FOUND(exam, 4020);
-    assert_says("serves nothing");
+    assert_says("a comparison of their states");
 }
 
 TEST(test_an_overruled_result_is_only_a_warning)
@@ -161,7 +161,7 @@ TEST(test_a_callback_that_does_not_return_is_named_before_it_counts_as_failed)
     assert_true(status_has(exam, "healthy"));
     view->callback_us++;
     view->ready = false;
-    assert_true(status_has(exam, "degraded: reads and writes wait for a callback"));
+    assert_true(status_has(exam, "degraded: n3 waits for a callback"));
     ASSERT_FOUND(exam, 4003, 4029);
     assert_says("follow FL4029: n3 has been waiting for the application's apply() for 5 s");
 }

@@ -171,7 +171,7 @@ static void test_the_doctor_says_when_disks_were_read_and_status_only_what_was_f
         assert_int_equal(strstr(text, "the disk of n3 has damaged data [FL4021]") != NULL, round == 1);
         free(text);
         text = RUN("status", nodes[0].port, &code, "-o", "text");
-        assert_int_equal(strstr(text, "disks:") != NULL, round == 1);
+        assert_int_equal(strstr(text, "damaged data") != NULL, round == 1);
         free(text);
         played_stop(nodes, 3);
     }
@@ -236,9 +236,9 @@ static void test_clocks_that_are_apart_are_told_beside_the_verdict(void **state)
     played_start(nodes, 2);
     char *text = RUN("status", nodes[1].port, &code, "-o", "text");
     assert_int_equal(code, FL__EXIT_OK);
-    assert_says(text, "clocks: n2 is ");
-    assert_says(text, " ahead of n1\n");
-    assert_says(text, "the cluster's wall clock is 40.0 s ahead of n1\n");
+    assert_says(text, "clocks are ");
+    assert_says(text, "n2 is ahead of n1\n");
+    assert_says(text, "the cluster's wall clock is 40.0 s ahead of the clock of the leader n1\n");
     assert_says(text, "the same time server");
     free(text);
     text = RUN("status", nodes[1].port, &code, "-o", "json");

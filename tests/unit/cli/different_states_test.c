@@ -369,9 +369,10 @@ static void test_an_outvoted_node_serves_nothing_until_it_has_the_data_of_the_ma
     order(*state, "spoil", 3);
     take_snapshot();
     await("status", "degraded: 3 of 3 up, 1 quarantined, tolerates 0 more", true, said, sizeof said);
-    assert_says(said, "n3 is quarantined: its state differs from that of a majority");
+    assert_says(said, "n3 is quarantined: to see more");
     await("doctor", "\"key:700\": different values", true, said, sizeof said);
     assert_says(said, "n3 is quarantined [FL4020]");
+    assert_says(said, "its state differs from that of a majority");
     assert_null(strstr(said, "damaged"));
     await_reply(get, 2, "until its outvoted data is replaced");
     await_reply(fetch, 3, "back up another node");
