@@ -66,6 +66,7 @@ enum fl__chance_stream {
     FL__STREAM_COORDINATION,
     FL__STREAM_NEVER_BLOCKS,
     FL__STREAM_ORDERS,
+    FL__STREAM_SENTINEL,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */

@@ -51,7 +51,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_COMPARED] = "two nodes compared their snapshots",
     [FL__MARK_SERVED_ALL] = "every list was read in the end, and checked",
     [FL__MARK_HEARD] = "the Pub/Sub messages that clients had received were checked",
-    [FL__MARK_SENT_ON] = "a server that accepts no clients named another one as the leader",
+    [FL__MARK_SENT_ON] = "a server that accepts no clients did not name itself as the leader",
     [FL__MARK_CALM] = "each server of a healed, idle cluster had to execute a write",
     [FL__MARK_RESUMED] = "a node resumed from a state that an earlier process had saved",
     [FL__MARK_AHEAD] = "a state was ahead of its node's log",
@@ -201,6 +201,8 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_LASTING_DOWN] = "lasting fault: a member was down",
     [FL__MARK_LASTING_RESTARTS] = "lasting fault: a member restarted in a loop",
     [FL__MARK_LASTING_GROUP_BUSY] = "lasting fault: other groups were busy",
+    [FL__MARK_LASTING_CUT_OFF] = "lasting fault: a server reached its clients, and no other member",
+    [FL__MARK_LASTING_SLOW_APPLY] = "lasting fault: a server applied entries slowly",
     [FL__MARK_LASTING_LEADER_KILLED] = "lasting fault: the leader was killed, and stayed down",
     [FL__MARK_MISUSE_COUNTERS] =
         "lasting fault: a command of a group without a majority timed out while other groups wrote",

@@ -20,6 +20,12 @@ void fl__pauses_set(struct fl__life_node *node)
         fl__task_set_interval(node->server, UINT64_MAX);
         return;
     }
+    if (fl__lasting_faults_hit(node, FL__MARK_LASTING_SLOW_APPLY)) {
+        fl__task_set_interval(node->server, 1);
+        node->server->task.pause_us = fl__chance_octave(&chance, 50, 800) * FL__MILLISECOND;
+        return;
+    }
+    node->server->task.pause_us = 0;
     if (!fl__chance_is(&chance, PAUSES_CHANCE))
         return;
     /* Each node has values of its own: no state may depend on where the work pauses. */

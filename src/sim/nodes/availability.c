@@ -360,6 +360,15 @@ static bool have_answered(const struct watch *watch, fl_time_us since)
     return true;
 }
 
+/* The rules of service.h must hold once more after the calm period, unless no majority serves. */
+static bool awaits_service(const struct watch *watch, fl_time_us since_us)
+{
+    const struct fl_sim_life *life = watch->life;
+    const struct fl__service *service = &life->lasting.service;
+    return !(life->options->without >> FL_SIM_DISCOVERY & 1) && service->held_us < since_us &&
+           fl__life_now(life) - service->advanced_at < watch->bound_us;
+}
+
 static void await_calm(struct fl_sim_life *life, bool follows_deaths)
 {
     const uint32_t laps = follows_deaths ? 1 : LAPS;
@@ -368,7 +377,7 @@ static void await_calm(struct fl_sim_life *life, bool follows_deaths)
                                       .began_at = watch.began_at,
                                       .bound_us = watch.bound_us,
                                       .follows_deaths = follows_deaths};
-    fl_time_us complete_at = FL__NEVER;
+    fl_time_us complete_at = FL__NEVER, complete_us = 0; /* In true time, and on the service clock. */
     while (!life->result->failed) {
         if (fl__group_misuse_work(life)) { /* Only what the cluster does from now on counts. */
             watch.laps = 0;
@@ -377,9 +386,13 @@ static void await_calm(struct fl_sim_life *life, bool follows_deaths)
         const fl_time_us isolated_since = fl__isolation_check(&isolation, find_always_obliged(life));
         const bool is_complete = look(&watch, laps),
                    have_fallen_behind = life->lasting.away != 0 && watch.laps > 0;
-        if (is_complete && complete_at == FL__NEVER)
+        life->tenant->check_service(life, UINT32_MAX);
+        if (is_complete && complete_at == FL__NEVER) {
             complete_at = fl__life_now(life);
-        if (is_complete && have_answered(&watch, complete_at) && isolated_since >= complete_at)
+            complete_us = life->lasting.service.clock_us;
+        }
+        if (is_complete && have_answered(&watch, complete_at) && isolated_since >= complete_at &&
+            !awaits_service(&watch, complete_us))
             return;
         fl__lasting_faults_work(life, have_fallen_behind);
         if (have_fallen_behind)
@@ -476,6 +489,7 @@ static struct fl__outage_step run_writes(void *context, fl_time_us duration_us)
     }
     if (leader >= 0)
         watch_leader(recovery, life->nodes[leader].node, step.is_delayed);
+    life->tenant->check_service(life, recovery->healed);
     fl__life_run(life, now + duration_us, UINT64_MAX);
     return step;
 }
@@ -653,6 +667,12 @@ void fl__availability_check(struct fl_sim_life *life)
     life->healthy = (1u << life->plan.count) - 1;
     life->plan.world.timer_us_min = TIMER_US_MIN;
     fl__life_end_faults(life);
+    life->lasting.has_sentinel_clients =
+        life->tenant->runs_servers && !(life->options->without >> FL_SIM_DISCOVERY & 1);
+    if (life->lasting.has_sentinel_clients) { /* They connect before the faults begin. */
+        life->tenant->check_service(life, 0);
+        run_a_moment(life);
+    }
     while (!life->result->failed && !may_begin(life)) {
         run_a_moment(life);
         require_recent(&watch, "A1", "the healed cluster", "has not come up for", watch.began_at);

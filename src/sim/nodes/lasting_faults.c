@@ -49,6 +49,12 @@ static const struct row rows[] = {
 };
 #define ROW_COUNT (sizeof rows / sizeof *rows)
 
+/* A run with Sentinel clients may also get these faults. A weight is a chance in a thousand. */
+static const struct row server_rows[] = {
+    {FL__MARK_LASTING_CUT_OFF, 300, FL_SIM_ISOLATE, ANY_RUN, DISABLES},
+    {FL__MARK_LASTING_SLOW_APPLY, 300, FL_SIM_PAUSE, ANY_RUN, DISABLES},
+};
+
 void fl__lasting_faults_plan(struct fl__life_plan *plan)
 {
     struct fl__chance chance = fl__chance_begin(~plan->seed, FL__STREAM_LASTING);
@@ -236,6 +242,10 @@ static bool inject(struct fl__life_node *node, const struct row *row)
         return false;
     if (fault == FL__MARK_LASTING_SLOW_SYNC)
         slow_down_syncs(life, draw_company(node));
+    for (uint32_t n = 0; n < life->plan.count && fault == FL__MARK_LASTING_CUT_OFF; n++) {
+        fl__world_link(life->world, node->number + 1, n + 1, n == node->number);
+        fl__world_link(life->world, n + 1, node->number + 1, n == node->number);
+    }
     fl__life_tell(node, "lasting", false, fl_sim_mark_name(fault));
     if (row->need == ANY_RUN || row->need == COMPACTION)
         fl__mark(life->result, fault);
@@ -245,6 +255,16 @@ static bool inject(struct fl__life_node *node, const struct row *row)
     if (row->effect == DISABLES_TRANSFERS || fault == FL__MARK_LASTING_DOWN)
         take_down(node);
     return true;
+}
+
+/* Draws a node for the fault. False: the fault is not possible there. */
+static bool strike(struct fl_sim_life *life, const struct row *row, int leader)
+{
+    struct fl__chance *chance = &life->lasting.chance;
+    const uint64_t any = fl__chance_below(chance, life->plan.count);
+    struct fl__life_node *node =
+        &life->nodes[fl__chance_is(chance, 400) && leader >= 0 ? (uint64_t)leader : any];
+    return fits(node, row) && ((life->options->without >> row->kind & 1) || inject(node, row));
 }
 
 void fl__lasting_faults_begin(struct fl_sim_life *life)
@@ -259,11 +279,12 @@ void fl__lasting_faults_begin(struct fl_sim_life *life)
     uint64_t left = life->misuse.is_alone ? 0 : fl__chance_from(chance, 1, FAULTS_MAX);
     for (uint32_t k = 0; k < DRAWS_MAX && left > 0; k++) {
         fl__chance_restart(chance, ~life->plan.seed, k); /* A fault that is left out changes no other. */
-        const struct row *row = draw_row(chance);
-        const uint64_t any = fl__chance_below(chance, life->plan.count);
-        struct fl__life_node *node =
-            &life->nodes[fl__chance_is(chance, 400) && leader >= 0 ? (uint64_t)leader : any];
-        left -= fits(node, row) && ((life->options->without >> row->kind & 1) || inject(node, row));
+        left -= strike(life, draw_row(chance), leader);
+    }
+    for (uint32_t k = 0; k < sizeof server_rows / sizeof *server_rows && lasting->has_sentinel_clients; k++) {
+        fl__chance_restart(chance, ~life->plan.seed, DRAWS_MAX + k);
+        if (fl__chance_is(chance, server_rows[k].weight))
+            (void)strike(life, &server_rows[k], leader);
     }
     for (uint32_t n = 0; n < life->plan.count; n++)
         if (life->nodes[n].power == FL__POWER_ON)
@@ -327,4 +348,5 @@ void fl__lasting_faults_end(struct fl_sim_life *life)
     fl__group_misuse_restart(life);
     fl__neighbors_heal(life);
     life->lasting = (struct fl__lasting_faults){0};
+    life->tenant->check_service(life, 0); /* A slow server gets its usual speed back. */
 }

@@ -18,6 +18,18 @@ struct fl__life_plan;
 
 #define FL__LASTING_SMALL_LOG (256u << 10) /* Half of the runs have this log_size_max. */
 
+/* The service clock, and the state of its rules: see service/service.h. */
+struct fl__service {
+    fl_time_us clock_us;
+    fl_time_us advanced_at; /* The true time at which the clock last advanced. */
+    fl_time_us held_us;     /* Each rule has held at this time of the clock, or later. */
+    struct fl__service_node {
+        uint64_t committed;
+        fl_time_us wrote_at, gap_at;      /* In true time. */
+        fl_time_us truthful_us, ready_us; /* When A11 and A12 last held. */
+    } nodes[FL_MEMBERS_MAX];
+};
+
 struct fl__lasting_faults {
     struct fl__chance chance;
     bool is_active;
@@ -31,6 +43,8 @@ struct fl__lasting_faults {
     fl_time_us restart_every, restart_at;
     uint32_t leader_restarts; /* How often a member in a restart loop was the leader when it died. */
     fl_term handed_term;      /* The latest term whose leader has asked a voter to take over. */
+    bool has_sentinel_clients;
+    struct fl__service service;
 };
 
 /* Changes a plan for this mode: the product's default time-outs and limits, and little data. */

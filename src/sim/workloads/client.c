@@ -15,6 +15,7 @@
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/power.h"
+#include "sim/service/service.h"
 #include "sim/workloads/commands.h"
 #include "sim/workloads/logins.h"
 #include "sim/workloads/redis.h"
@@ -533,6 +534,8 @@ static void on_data(void *context, const void *data, size_t size)
     struct fl__answer *in = &client->in;
     enum fl__read read = FL__READ_MORE;
     if (size == 0) {
+        if (client == &client->redis->probers[client->node])
+            fl__service_check_close(client->redis->life, client->node);
         hang_up(client);
         return;
     }

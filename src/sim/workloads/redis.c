@@ -20,6 +20,7 @@
 #include "sim/machines/pauses.h"
 #include "sim/nodes/contents.h"
 #include "sim/nodes/power.h"
+#include "sim/service/service.h"
 #include "sim/workloads/workload.h"
 
 #include <inttypes.h>
@@ -212,6 +213,8 @@ static void end(struct fl_sim_life *life)
         fl__listener_release(&redis->listeners[k]);
     for (size_t k = 0; k < redis->connected_count; k++)
         fl__client_release(redis->connected[k]);
+    for (uint32_t k = 0; k < FL__SENTINEL_CLIENTS; k++)
+        fl__answer_release(&redis->sentinel_clients[k].in);
     free((void *)redis->connected);
     free(redis->inventory_model.writes);
     fl__sim_feed_history_destroy(redis->feed_history);
@@ -260,6 +263,16 @@ static enum fl__probe_state probe_state(const struct fl__life_node *node)
 {
     const struct fl__redis *redis = redis_of(node->life);
     return fl__client_is_idle(&redis->probers[node->number]) ? redis->probes[node->number] : FL__PROBE_WAITS;
+}
+
+static void check_service(struct fl_sim_life *life, uint32_t probed)
+{
+    for (uint32_t n = 0; n < life->plan.count; n++)
+        if (life->nodes[n].power == FL__POWER_ON)
+            fl__pauses_set(&life->nodes[n]);
+    fl__service_check(life, probed);
+    if (life->lasting.has_sentinel_clients)
+        fl__sentinel_clients_check(redis_of(life)->sentinel_clients, life, redis_of(life)->io);
 }
 
 /* ------------------------------------------------------------------------------------------------ reading */
@@ -565,6 +578,7 @@ const struct fl__tenant fl__redis_tenant = {
     .rest = rest,
     .probe = probe,
     .probe_state = probe_state,
+    .check_service = check_service,
     .settle = settle,
     .state = state,
     .judge = judge,

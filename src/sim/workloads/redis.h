@@ -8,6 +8,7 @@
 #include "sim/common/chance.h"
 #include "sim/common/history.h"
 #include "sim/nodes/life.h"
+#include "sim/service/sentinel.h"
 #include "sim/workloads/client.h"
 #include "sim/workloads/feed_copy.h"
 #include "sim/workloads/inventory.h"
@@ -47,6 +48,7 @@ struct fl__redis {
     struct fl__reading readings[FL__LIFE_NODES_MAX];
     struct fl__sim_client probers[FL__LIFE_NODES_MAX];
     enum fl__probe_state probes[FL__LIFE_NODES_MAX]; /* FL__PROBE_SERVED until a request fails. */
+    struct fl__sentinel_client sentinel_clients[FL__SENTINEL_CLIENTS];
     void (*server_event)(void *state, const struct fl_node_event *event); /* The servers' own callback. */
     fl_time_us quiet_since;
     uint32_t calm_writes; /* Answered, one by each server; */

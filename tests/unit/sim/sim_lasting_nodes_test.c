@@ -1,6 +1,7 @@
 /* sim_lasting_nodes_test.c - whole nodes serve in spite of faults that last, and each rule that checks this
  * can fail. */
 #include "host/node/host.h"
+#include "server/state/server.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/life.h"
 
@@ -225,4 +226,16 @@ static void lift_cache_limit(struct fl__life_node *node, const char *text)
 TEST(test_memory_that_keeps_growing_breaks_a5)
 {
     expect_failure(lift_cache_limit, 0, "A5", "memory");
+}
+
+/* Each server takes itself for unavailable after a moment without a leader. */
+static void send_clients_on_at_once(struct fl__life_node *node, const char *text)
+{
+    if (node->server && strstr(text, "has lost its leader"))
+        node->server->availability.unavailable_since = 1;
+}
+
+TEST(test_an_election_that_closes_connections_breaks_a13)
+{
+    expect_failure(send_clients_on_at_once, 1u << FL_SIM_CRASH, "A13", "closes a connection");
 }

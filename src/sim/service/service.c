@@ -1,0 +1,106 @@
+/* service.c - the service clock, and the rules for readiness: see service.h. */
+#include "sim/service/service.h"
+
+#include "core/core.h"
+#include "sim/common/sim.h"
+#include "sim/nodes/life.h"
+#include "sim/nodes/power.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A node notices a lag within 9 steps, and closes connections after 4 more. A client finds the master in 5.
+ * A clock may be a tenth slow. An open request adds one socket time-out. */
+#define ALLOWANCE_STEPS ((9 + 4 + 5) * 10 / 9)
+/* A server that applies slowly waits 4 more steps for the others' measurement, and 10 for a long entry. */
+#define SLOW_APPLY_STEPS ((4 + 10) * 10 / 9 + 1)
+
+static fl_time_us step_of(const struct fl_sim_life *life)
+{
+    return life->plan.election_timeout_us + life->lasting.sync_us + life->lasting.large_us;
+}
+
+fl_time_us fl__service_socket_timeout(const struct fl_sim_life *life)
+{
+    return 6 * FL__SECOND + 12 * life->lasting.sync_us + 2 * life->lasting.large_us;
+}
+
+void fl__service_require(struct fl_sim_life *life, const char *rule, const char *name, const char *what,
+                         fl_time_us held_us)
+{
+    struct fl__service *service = &life->lasting.service;
+    const fl_time_us waited_us = service->clock_us - held_us;
+    const bool has_slow_server = life->lasting.nodes[FL__MARK_LASTING_SLOW_APPLY - FL__LASTING_FIRST] != 0;
+    const uint64_t steps = ALLOWANCE_STEPS + (has_slow_server ? SLOW_APPLY_STEPS : 0);
+    char text[200];
+    service->held_us = fl__min(service->held_us, held_us);
+    if (waited_us <= steps * step_of(life) + fl__service_socket_timeout(life))
+        return;
+    (void)snprintf(text, sizeof text, "%s: %s %s, although a majority has served for %" PRIu64 " s", rule,
+                   name, what, waited_us / FL__SECOND);
+    fl__life_fail(life, rule, text);
+}
+
+static void note_gap(const struct fl_sim_life *life, struct fl__service_node *seen)
+{
+    if (fl__life_now(life) - seen->wrote_at >= life->plan.election_timeout_us * 5 / 2)
+        seen->gap_at = fl__life_now(life);
+}
+
+static void check_readiness(const struct fl__life_node *node, bool is_probed)
+{
+    struct fl_sim_life *life = node->life;
+    struct fl__service *service = &life->lasting.service;
+    struct fl__service_node *seen = &service->nodes[node->number];
+    const fl_time_us now = fl__life_now(life);
+    const struct fl_node_status status =
+        node->power == FL__POWER_ON ? fl__node_status_of(node) : (struct fl_node_status){0};
+    note_gap(life, seen);
+    if (status.committed > seen->committed)
+        seen->wrote_at = now;
+    seen->committed = status.committed;
+    if (!status.ready || !is_probed || seen->wrote_at == now)
+        seen->truthful_us = service->clock_us;
+    if (status.ready || !(life->lasting.able >> node->number & 1) || now - seen->wrote_at > 3 * step_of(life))
+        seen->ready_us = service->clock_us;
+    fl__service_require(life, "A11", node->name, "is ready and answers no write", seen->truthful_us);
+    fl__service_require(life, "A12", node->name, "answers writes and is not ready", seen->ready_us);
+}
+
+void fl__service_check_close(struct fl_sim_life *life, uint32_t n)
+{
+    const struct fl__life_node *node = &life->nodes[n];
+    struct fl__service_node *seen = &life->lasting.service.nodes[n];
+    char text[120];
+    /* A process that has answered nothing may have replaced the one that had the connection. A member that
+     * leaves the cluster is drained. */
+    if (!(life->lasting.able >> n & 1) || node->power != FL__POWER_ON ||
+        fl__node_status_of(node).committed == 0 || fl__node_status_of(node).is_leaving)
+        return;
+    note_gap(life, seen);
+    /* The server first sends the pending replies, so the gap may be over. */
+    if (fl__life_now(life) - seen->gap_at <= fl__service_socket_timeout(life))
+        return;
+    (void)snprintf(text, sizeof text, "A13: %s closes a connection, although it answers writes", node->name);
+    fl__life_fail(life, "A13", text);
+}
+
+void fl__service_check(struct fl_sim_life *life, uint32_t probed)
+{
+    struct fl__service *service = &life->lasting.service;
+    uint32_t writer_count = 0;
+    if (!life->lasting.is_active || life->plan.has_users_machine)
+        return;
+    /* In a restart loop, each process may end before its client has reconnected. */
+    probed &= ~life->lasting.nodes[FL__MARK_LASTING_RESTARTS - FL__LASTING_FIRST];
+    service->held_us = service->clock_us;
+    for (uint32_t n = 0; n < life->plan.count; n++) {
+        check_readiness(&life->nodes[n], probed >> n & 1);
+        writer_count += service->nodes[n].wrote_at > service->advanced_at;
+    }
+    if (2 * writer_count <= life->plan.count)
+        return;
+    /* Of a longer time between two writes, the rest was an outage. */
+    service->clock_us += fl__min(fl__life_now(life) - service->advanced_at, step_of(life));
+    service->advanced_at = fl__life_now(life);
+}
