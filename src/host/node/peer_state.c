@@ -36,6 +36,8 @@ static uint32_t find_wanted_room(const struct fl_node *node)
 
 bool fl__peer_state_is_full(const struct fl_node *node)
 {
+    if (!node->wal || !fl__wal_may_refuse(node->wal))
+        return false;
     const uint32_t wanted = find_wanted_room(node);
     return has_no_space(node, ROOM_PART) || (wanted > 0 && fl__wal_room(node->wal, 1, wanted) == FL_ENOSPC);
 }
@@ -51,7 +53,10 @@ static uint32_t measure_room(const struct fl_node *node)
     if (!node->wal || node->is_group || node->is_failed)
         return 0;
     const uint64_t size = fl__wal_free_size(node->wal) | 1, wanted = find_wanted_room(node);
-    if (size > UINT32_MAX || fl__wal_room(node->wal, 1, size > wanted ? size : wanted) == FL_ELOGFULL)
+    const uint64_t most = size > wanted ? size : wanted;
+    const bool is_near_limit =
+        fl__wal_size(node->wal) + node->options.segment_size + 2 * most > node->options.log_size_max;
+    if (size > UINT32_MAX || (is_near_limit && fl__wal_room(node->wal, 1, most) == FL_ELOGFULL))
         return 0;
     const int shift = 64 - __builtin_clzll(size >> ROOM_BITS | 1);
     const uint64_t rounded = size >> shift << shift | 1;
