@@ -56,7 +56,6 @@ static void add_machine(cJSON *json, const struct fl__view *view)
     fl__json_add_integer(json, "results_differ", view->results_differ);
     fl__json_add_text(json, "results_detail", view->results_detail);
     fl__json_add_integer(json, "overruled", view->overruled);
-    fl__json_add_text(json, "unready", view->unready);
     cJSON *faults = cJSON_AddArrayToObject(json, "faults");
     for (enum fl__fault_id id = 0; id < FL__NODE_FAULT_COUNT; id++)
         if (fl__view_faults(view) >> id & 1)
