@@ -114,7 +114,8 @@ void fl__health_look(struct fl__health_probe *probe, struct fl_node *node)
     const fl_time_us election_us = node->options.election_timeout_us;
     const fl_time_us timeout_us = election_us > TIMEOUT_MIN_US ? election_us : TIMEOUT_MIN_US;
     node->health.is_short_of_space = fl__free_space_is_short(node);
-    if (node->options.lease_us == 0) /* A lease read would slow down writes: decision 090. */
+    /* A lease read would slow down writes: decision 090. The probes of many groups would crowd a slow link. */
+    if (node->options.lease_us == 0 && !node->is_group)
         maybe_probe(probe, node, timeout_us);
     measure_lags(node, timeout_us);
     compare_with_others(node, timeout_us);

@@ -57,3 +57,18 @@ TEST(test_entries_that_wait_for_room_in_a_full_log_may_stay_in_memory)
 {
     expect_lasting_seed_passes(1798825830);
 }
+
+/* The seed fails if each of its 64 busy groups makes reads of its own to observe its readiness. */
+TEST(test_a_follower_serves_beside_many_groups_on_a_slow_link)
+{
+    struct fl_sim_options options;
+    struct fl_sim_result result;
+    fl_sim_options_init(&options);
+    options.mode = FL_SIM_SERVERS;
+    options.lasting_faults = true;
+    options.seed = 3177;
+    fl_sim_run(&options, &result);
+    if (result.failed)
+        fail_msg("%s", result.text);
+    assert_true(fl_sim_has_mark(&result, FL__MARK_MISUSE_BURSTS));
+}
