@@ -201,8 +201,8 @@ VITAL(bool, has_lost_files, "files_deleted", node->disk_error == FL_ENOENT || no
 VITAL(bool, has_files_back, "files_returned", node->disk_error == FL_ESTALE)
 /* By how much slow disks extend the deadlines of requests at present. */
 VITAL(uint64_t, deadline_extension_us, "deadline_extension_us", overview->deadline_extension_us)
-/* A read has just timed out, or has waited for half of its time. */
-WHEN(node->read_delay != FL_READ_NOT_DELAYED)
+/* A command or a read has just timed out, or a read has waited for half of its time. */
+WHEN(overview->has_timeouts || node->read_delay != FL_READ_NOT_DELAYED)
     VITAL(bool, has_late_requests, "requests_late", true)
 VITAL(uint64_t, commit_p99_us, "commit_p99_us", percentile(&node->commit_time, 99))
 VITAL(uint64_t, log_used, "log_used", node->log_used)

@@ -7,6 +7,7 @@
 
 #include "host/common/machine_report.h"
 #include "host/look.h"
+#include "host/replication/forward.h"
 
 int fl_node_transfer(struct fl_node *node, const char *name)
 {
@@ -152,6 +153,12 @@ void fl__look_machine(const struct fl_node *node, struct fl__machine_report *out
 {
     (void)node;
     *out = (struct fl__machine_report){0};
+}
+
+bool fl__forward_has_timed_out(const struct fl_node *node)
+{
+    (void)node;
+    return false;
 }
 
 int fl__look_dial_error(const struct fl_node *node, const struct fl_node_member *member)

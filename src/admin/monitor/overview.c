@@ -7,6 +7,7 @@
 #include "host/look.h"
 #include "host/members/rivals.h"
 #include "host/observe.h"
+#include "host/replication/forward.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,6 +20,7 @@ void fl__overview_of_node(const struct fl_node *node, struct fl__node_overview *
     fl_node_placement(node, &out->placement);
     out->events = fl__admin_of(node)->events.totals;
     fl__look_machine(node, &out->machine);
+    out->has_timeouts = fl__forward_has_timed_out(node);
     for (uint32_t k = 0; k < out->node.peer_count; k++)
         out->dial_errors[k] = fl__look_dial_error(node, &out->node.peers[k].member);
 }

@@ -29,6 +29,7 @@ struct fl__node_overview {
     uint64_t wall_us;   /* This machine's clock. */
     fl_time_us uptime_us, election_timeout_us, heartbeat_us, deadline_extension_us;
     bool is_drained;               /* The node was told to take no clients. */
+    bool has_timeouts;             /* A command has just timed out. */
     bool is_stopping;              /* A server that shuts down. */
     bool has_unfit_certificate;    /* No client can connect. */
     bool hides_clients;            /* As in struct fl__admin. */

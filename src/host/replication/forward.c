@@ -78,6 +78,9 @@ struct fl__commands {
     /* The room that uncommitted commands take at most: those up to `older_last`, and the later ones. */
     uint64_t older_size, newer_size;
     fl_index older_last;
+    /* The status reports the last time-out until then, or until the next election. */
+    fl_time_us expired_until;
+    fl_term expired_term;
 };
 
 /* ----------------------------------------------------------------------------------------- making, ending */
@@ -241,8 +244,16 @@ uint32_t fl__forward_incoming(const struct fl_node *node)
 void fl__forward_expire(struct fl_node *node, fl_time_us now)
 {
     struct fl_request *head;
-    while ((head = node->commands->queue.head) && fl__forward_deadline(node) <= now)
+    while ((head = node->commands->queue.head) && fl__forward_deadline(node) <= now) {
+        node->commands->expired_until = now + node->options.request_timeout_us;
+        node->commands->expired_term = node->status.term;
         end_command(node, head, head->state == FL__REQUEST_HANDED ? FL_EUNKNOWN : FL_EUNAVAILABLE);
+    }
+}
+
+bool fl__forward_has_timed_out(const struct fl_node *node)
+{
+    return node->now < node->commands->expired_until && node->commands->expired_term == node->status.term;
 }
 
 void fl__forward_end(struct fl_node *node, int queued_outcome)

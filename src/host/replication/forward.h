@@ -37,6 +37,7 @@ bool fl__forward_is_awaited(const struct fl_node *node, const struct fl__slot *s
 void fl__forward_expire(struct fl_node *node, fl_time_us now);
 void fl__forward_end(struct fl_node *node, int queued_outcome); /* Answers all. */
 fl_time_us fl__forward_deadline(const struct fl_node *node);
+bool fl__forward_has_timed_out(const struct fl_node *node); /* A command has, within the last time-out. */
 uint64_t fl__forward_pending(const struct fl_node *node);
 uint32_t fl__forward_incoming(const struct fl_node *node); /* Forwarded to this leader, not in its log yet. */
 bool fl__forward_holds(const struct fl_node *node, const struct fl_request *request); /* Takes linear time. */

@@ -1,5 +1,6 @@
 /* node_ready_test.c - a member is ready while its state is current, or while no member could serve better. */
 #include "base/faults.h"
+#include "host/replication/forward.h"
 #include "support/nodes.h"
 #include "support/test.h"
 
@@ -187,4 +188,19 @@ TEST(test_a_full_disk_ends_readiness_only_while_a_majority_has_space)
         expect_recovery(&nodes);
         nodes_end(&nodes);
     }
+}
+
+TEST(test_a_command_that_times_out_is_reported_for_a_while)
+{
+    struct nodes nodes;
+    const uint32_t cut = (begin(&nodes, 5) + 1) % 3;
+    for (uint32_t k = 1; k < 3; k++)
+        nodes_link(&nodes, cut, (cut + k) % 3, false);
+    const struct nodes_ask *ask = nodes_propose(&nodes, cut);
+    for (int k = 0; k < 3; k++) {
+        nodes_run(&nodes, 3 * SECOND);
+        assert_int_equal(ask->answers, k > 0);
+        assert_int_equal(fl__forward_has_timed_out(nodes.hosts[cut].node), k == 1);
+    }
+    nodes_end(&nodes);
 }
