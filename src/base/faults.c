@@ -26,7 +26,8 @@ const struct fl__fault_row *fl__faults_first(uint64_t faults, unsigned actions)
 
 const struct fl__fault_row *fl__faults_why_unready(uint64_t faults)
 {
-    return fl__faults_first(faults, FL__SERVE | (faults & FL__FAULT(PASSED_OVER) ? FL__SERVE_BESIDE_FIT : 0));
+    const bool is_behind_others = faults & (FL__FAULT(PASSED_OVER) | FL__FAULT(LAGGING));
+    return fl__faults_first(faults, FL__SERVE | (is_behind_others ? FL__SERVE_BESIDE_FIT : 0));
 }
 
 bool fl__faults_is_suspended(uint64_t faults)

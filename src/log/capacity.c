@@ -203,9 +203,9 @@ void fl__wal_make_room(struct fl__wal *wal, uint32_t count, uint64_t size)
     fl__prepare_hurry(&wal->preparer);
 }
 
-bool fl__wal_may_refuse(const struct fl__wal *wal)
+bool fl__wal_cannot_grow(const struct fl__wal *wal)
 {
-    return wal->preparer.is_full || wal->preparer.refused_until != 0;
+    return wal->preparer.refused_until != 0 && fl__prepare_ready(&wal->preparer) && is_refused(wal);
 }
 
 bool fl__wal_is_short(const struct fl__wal *wal)

@@ -395,7 +395,7 @@ void fl__wal_give_way(struct fl__wal *wal);
 bool fl__wal_is_short(const struct fl__wal *wal); /* The next file, or a write, waits for a resource. */
 enum fl_resource fl__wal_lacks(const struct fl__wal *wal); /* That resource; otherwise FL_RESOURCE_SPACE. */
 bool fl__wal_lacks_space(const struct fl__wal *wal);       /* It is short, and deleting files would help. */
-bool fl__wal_may_refuse(const struct fl__wal *wal); /* Cheap. False: fl__wal_room() gives no FL_ENOSPC. */
+bool fl__wal_cannot_grow(const struct fl__wal *wal); /* Its next file is ready, and just failed to grow. */
 /* Whether the error is a lack of descriptors or of a permission. It says nothing about the disk. */
 bool fl__is_access_error(int64_t error);
 /* Whether entries may have to wait for disk space: it is lacking, or those queued have no file yet. */

@@ -70,6 +70,7 @@
  *     -  4  the bytes of entries that its log has room for; 0: no limit. From here on absent up to 0.9.0
  *     -  4  if it leads, the room that a waiting command needs; else 0
  *     -  1  enum fl_resource: what it lacks, if its disk counts as full
+ *     -  1  1 if its disk has just refused more room; else 0
  *
  * PING has no meta: an idle connection shows that it lives.
  *
@@ -468,6 +469,7 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *st
     fl__buffer_number(out, standing->room, 4);
     fl__buffer_number(out, standing->wanted_room, 4);
     fl__buffer_number(out, standing->lacks, 1);
+    fl__buffer_number(out, standing->is_room_final, 1);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -520,6 +522,7 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *ou
         out->wanted_room = (uint32_t)fl__cursor_number(&cursor, 4);
         const uint64_t lacks = fl__cursor_number(&cursor, 1);
         out->lacks = lacks <= FL_RESOURCE_PERMISSION ? (enum fl_resource)lacks : FL_RESOURCE_SPACE;
+        out->is_room_final = fl__cursor_number(&cursor, 1) & 1;
     }
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }

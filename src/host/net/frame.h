@@ -184,6 +184,7 @@ struct fl__peer_state {
     enum fl_obstacle obstacle; /* Of a preferred member: see placement/fitness.h. */
     struct fl__peer_health health;
     uint32_t room, wanted_room; /* See node/peer_state.h. */
+    bool is_room_final;         /* Its disk has refused more. */
     enum fl_resource lacks;     /* With `is_full`. */
 };
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *state);

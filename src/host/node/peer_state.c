@@ -17,9 +17,10 @@
 #define LEAVE_PART 8
 #define ROOM_BITS 3 /* The reported room is rounded down to so many significant bits, so it seldom changes. */
 
-static bool has_no_space(const struct fl_node *node, uint32_t part)
+/* A disk that has only refused a larger file is not full: smaller entries still fit. */
+static bool has_no_space(const struct fl_node *node, uint64_t size)
 {
-    return node->wal && fl__wal_room(node->wal, 1, node->options.segment_size / part) == FL_ENOSPC;
+    return node->wal && fl__wal_is_short(node->wal) && fl__wal_room(node->wal, 1, size) == FL_ENOSPC;
 }
 
 /* The room that this node's leader waits for; 0: none. */
@@ -34,12 +35,15 @@ static uint32_t find_wanted_room(const struct fl_node *node)
     return 0;
 }
 
+static bool is_room_final(const struct fl_node *node)
+{
+    return node->wal && (fl__wal_is_short(node->wal) ? has_no_space(node, find_wanted_room(node))
+                                                     : fl__wal_cannot_grow(node->wal));
+}
+
 bool fl__peer_state_is_full(const struct fl_node *node)
 {
-    if (!node->wal || !fl__wal_may_refuse(node->wal))
-        return false;
-    const uint32_t wanted = find_wanted_room(node);
-    return has_no_space(node, ROOM_PART) || (wanted > 0 && fl__wal_room(node->wal, 1, wanted) == FL_ENOSPC);
+    return has_no_space(node, node->options.segment_size / ROOM_PART);
 }
 
 bool fl__peer_state_lacks(const struct fl_node *node, enum fl_resource resource)
@@ -66,12 +70,12 @@ static uint32_t measure_room(const struct fl_node *node)
 bool fl__peer_state_room_is_awaited(const struct fl_node *node)
 {
     const struct fl__peer_state *told = &node->transport.state;
-    return told->room != 0 && told->room < find_wanted_room(node) && !told->is_full;
+    return told->room != 0 && told->room < find_wanted_room(node) && !told->is_room_final;
 }
 
 bool fl__peer_state_can_lead(const struct fl_node *node)
 {
-    return !has_no_space(node, LEAVE_PART);
+    return !has_no_space(node, node->options.segment_size / LEAVE_PART);
 }
 
 /* This tells a leader why the node lacks entries that it had acknowledged. The flag is sticky, because
@@ -90,6 +94,7 @@ static void tell(struct fl_node *node, bool is_drained, bool listens)
         .is_full = fl__peer_state_is_full(node),
         .lacks = node->wal ? fl__wal_lacks(node->wal) : FL_RESOURCE_SPACE,
         .room = measure_room(node),
+        .is_room_final = is_room_final(node),
         .wanted_room = node->transport.state.wanted_room,
         .is_drained = is_drained,
         .wants_snapshot = node->snapshots.is_requested,
@@ -117,7 +122,8 @@ void fl__peer_state_look(struct fl_node *node)
 {
     const struct fl__peer_state *told = &node->transport.state;
     if (node->transport.state_is_due || fl__peer_state_is_full(node) != told->is_full ||
-        measure_room(node) != told->room || (told->is_full && fl__wal_lacks(node->wal) != told->lacks))
+        measure_room(node) != told->room || is_room_final(node) != told->is_room_final ||
+        (told->is_full && fl__wal_lacks(node->wal) != told->lacks))
         fl__peer_state_tell(node);
     if (fl__peer_state_room_is_awaited(node))
         fl__wal_make_room(node->wal, 1, find_wanted_room(node));
@@ -188,14 +194,21 @@ static bool stores(const struct fl__peer_state *state)
     return state->takes_part && !state->is_full && !state->health.is_hung && !state->health.cannot_catch_up;
 }
 
+/* Large entries too. */
+static bool stores_all(const struct fl__peer_state *state)
+{
+    return stores(state) && !state->is_room_final;
+}
+
 bool fl__peer_state_reaches_quorum(const struct fl_node *node)
 {
     uint64_t is_reached[FL_MEMBERS_MAX + 1] = {
         0}; /* A node that is no member has the place after the last. */
-    is_reached[fl__roster_place(&node->roster, node->identity.incarnation)] = stores(&node->transport.state);
+    is_reached[fl__roster_place(&node->roster, node->identity.incarnation)] =
+        stores_all(&node->transport.state);
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
-        if (slot->used && slot->is_up && stores(&slot->state))
+        if (slot->used && slot->is_up && stores_all(&slot->state))
             is_reached[fl__roster_place(&node->roster, slot->member.id)] = 1;
     }
     return fl__roster_agree(&node->roster, is_reached) > 0;
@@ -220,6 +233,23 @@ uint64_t fl__peer_state_quorum_room(const struct fl_node *node)
     }
     const uint64_t agreed = fl__roster_agree(&node->roster, room);
     return agreed > 0 ? agreed : UINT64_MAX;
+}
+
+bool fl__peer_state_cannot_fit(const struct fl_node *node, uint64_t size)
+{
+    uint64_t may_fit[FL_MEMBERS_MAX + 1] = {0};
+    bool is_refused = false;
+    may_fit[fl__roster_place(&node->roster, node->identity.incarnation)] = 1;
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
+        const struct fl__slot *slot = &node->transport.slots[k];
+        if (!slot->used || !slot->is_up)
+            continue;
+        const struct fl__peer_state *told = &slot->state;
+        const bool refuses = told->is_full || (told->is_room_final && told->room != 0 && told->room < size);
+        may_fit[fl__roster_place(&node->roster, slot->member.id)] = !refuses;
+        is_refused |= refuses;
+    }
+    return is_refused && fl__roster_agree(&node->roster, may_fit) == 0;
 }
 
 bool fl__peer_state_others_have_space(const struct fl_node *node)

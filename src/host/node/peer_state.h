@@ -7,7 +7,7 @@
  * A leader accepts only the commands that a majority has room for. Each member reports its `room`: the bytes
  * of entries that fit into its existing log files, after the entries that it has acknowledged. If a command
  * has to wait, the leader reports its size as `wanted_room`. Each follower then prepares a file for it, and
- * reports either that room or a full disk. */
+ * reports either that room, or that its room is final. */
 #ifndef FL_HOST_NODE_PEER_STATE_H
 #define FL_HOST_NODE_PEER_STATE_H
 
@@ -23,6 +23,8 @@ void fl__peer_state_want_room(struct fl_node *node, uint32_t size); /* 0: no com
 bool fl__peer_state_lacks(const struct fl_node *node, enum fl_resource resource);
 /* As a leader: the bytes of uncommitted entries that a majority has room for. */
 uint64_t fl__peer_state_quorum_room(const struct fl_node *node);
+/* As a leader: no connected majority can make room for an entry of this size. */
+bool fl__peer_state_cannot_fit(const struct fl_node *node, uint64_t size);
 /* As a leader: the disks of so many members are full that nothing more could be committed. */
 bool fl__peer_state_others_are_full(const struct fl_node *node);
 /* The others alone are a majority with space on their disks. */

@@ -3,6 +3,7 @@
 
 #include "host/members/ranking.h"
 #include "host/node/faults.h"
+#include "host/replication/apply.h"
 #include "host/snapshot/free_space.h"
 
 #define LINK_TIMEOUTS 2
@@ -42,14 +43,17 @@ static void measure_lags(struct fl_node *node, fl_time_us timeout_us)
     const bool follows = node->status.has_leader && node->status.role != FL_LEADER;
     const fl_time_us link_us = fl__sync_time_stretch(node, LINK_TIMEOUTS * timeout_us);
     const fl_time_us apply_us = APPLY_TIMEOUTS * node->options.election_timeout_us;
-    measure(&health->receiving, node->status.commit, follows ? health->leader_commit : 0, node->now, link_us);
+    measure(&health->receiving, fl__apply_limit(node), follows ? health->leader_commit : 0, node->now,
+            link_us);
     /* After a late read, another one must be in time. */
     measure(&health->confirming, health->read_done,
             follows ? health->read_asked + health->confirming.is_late : 0, node->now, link_us);
     if (health->confirming.is_late)
         fl__reads_refresh(node);
-    measure(&health->applying, node->applier.applied, node->applier.commit, node->now, apply_us);
-    health->applying.is_late |= node->machine_report.callback_us > apply_us; /* Also without entries. */
+    measure(&health->applying, node->applier.applied, follows ? fl__apply_limit(node) : node->applier.commit,
+            node->now, apply_us);
+    /* A long query may belong to a job that runs on the leader, and would move with the leadership. */
+    health->applying.is_late |= follows && node->machine_report.callback_us > apply_us;
 }
 
 /* A member that closes each new connection, as one with a contradicting log does, would do so to any
@@ -113,6 +117,8 @@ void fl__health_look(struct fl__health_probe *probe, struct fl_node *node)
 {
     const fl_time_us election_us = node->options.election_timeout_us;
     const fl_time_us timeout_us = election_us > TIMEOUT_MIN_US ? election_us : TIMEOUT_MIN_US;
+    if (fl__wal_cannot_grow(node->wal)) /* Another leader may have space for that large entry. */
+        fl__free_space_note_shortage(node);
     node->health.is_short_of_space = fl__free_space_is_short(node);
     /* A lease read would slow down writes: decision 090. The probes of many groups would crowd a slow link. */
     if (node->options.lease_us == 0 && !node->is_group)

@@ -450,7 +450,7 @@ static int room_for(struct fl_node *node, struct batch *batch, uint64_t size)
 {
     int result = batch->others_are_full ? FL_ENOSPC : own_room_for(node, batch, size);
     if (result == FL_OK && stored_size(batch) + size + FL__ENTRY_OVERHEAD > batch->quorum_room)
-        result = FL_EFULL;
+        result = fl__peer_state_cannot_fit(node, size + FL__ENTRY_OVERHEAD) ? FL_ENOSPC : FL_EFULL;
     if (result == FL_EFULL)
         node->commands->wanted_room = (uint32_t)size + FL__ENTRY_OVERHEAD;
     return result;

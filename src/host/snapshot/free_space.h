@@ -19,8 +19,8 @@ struct fl__free_space_probe {
 /* Bytes: the lower of the engine's last measurement and options.disk_free, or FL__FREE_SPACE_UNKNOWN. Begins
  * the next measurement if it is due. */
 uint64_t fl__free_space_poll(struct fl_node *node);
-/* The node has given up log entries for lack of space. It then counts as short of space for a minute: as a
- * leader, it could not keep the entries that a slow follower needs. */
+/* The node has given up log entries, or refused a large one, for lack of space. It then counts as short of
+ * space for a minute: as a leader, it could not keep the entries that a slow follower needs. */
 void fl__free_space_note_shortage(struct fl_node *node);
 bool fl__free_space_is_short(const struct fl_node *node);
 

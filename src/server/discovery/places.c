@@ -97,6 +97,7 @@ static void add_place(struct fl__places *places, const struct fl_server *server,
     };
     place->is_healthy =
         place->up || (peer->self && !peer->is_drained && fl__server_reads_stale(server, node));
+    place->is_healthy &= !(place->is_unfit && peer->is_full && id != node->leader); /* It is passed over. */
     if (!(peer->self || peer->member.id_known) || !fl__places_locate(client, peer->member.address, place))
         return;
     print_id(node, id, place->id);

@@ -1,18 +1,23 @@
 /* availability.c - whether this node can serve clients now: see availability.h. */
 #include "server/state/availability.h"
 
+#include "base/faults.h"
 #include "server/state/loading.h"
 #include "server/state/server.h"
 
-#define ELECTION_TIMEOUTS 3    /* Enough for an election with a split vote. */
-#define LONG_WORK_US 10000000u /* The default limit on the work of one entry. */
+#define ELECTION_TIMEOUTS 3 /* Enough for an election with a split vote. */
 
-/* How long a healthy node may be unready. After an election, all nodes may have to finish a long entry. */
-static fl_time_us grace_period(const struct fl_server *server, const struct fl_node_status *node)
+/* After an election, all nodes may have a backlog to apply. A node that is slower than the others gets
+ * another fault. */
+static bool is_overdue(const struct fl_server *server, const struct fl_node_status *node)
 {
-    const bool has_worked = node->has_leader && server->task.worked_at > server->availability.unready_since;
-    return ELECTION_TIMEOUTS * server->options.node.election_timeout_us + server->availability.extension_us +
-           (has_worked ? LONG_WORK_US : 0);
+    const struct fl__availability *state = &server->availability;
+    const bool only_catches_up = node->applied < node->commit && (node->faults & FL__FAULT(CATCHING_UP)) &&
+                                 !fl__faults_first(node->faults & ~FL__FAULT(CATCHING_UP), FL__SERVE);
+    return !only_catches_up &&
+           server->now >= state->unready_since +
+                              ELECTION_TIMEOUTS * server->options.node.election_timeout_us +
+                              state->extension_us;
 }
 
 void fl__availability_update(struct fl_server *server, const struct fl_node_status *node)
@@ -21,14 +26,14 @@ void fl__availability_update(struct fl_server *server, const struct fl_node_stat
     struct fl__availability *state = &server->availability;
     state->is_out = fl__server_is_out(server, node);
     state->extension_us = node->request_timeout_us > set_us ? node->request_timeout_us - set_us : 0;
-    if (node->ready && !state->is_out) {
+    /* The only member has no node to send its clients to, and may still answer their reads. */
+    if ((node->ready || (node->peer_count == 1 && node->role == FL_LEADER)) && !state->is_out) {
         state->unready_since = state->unavailable_since = 0;
         return;
     }
     if (state->unready_since == 0)
         state->unready_since = server->now;
-    if (state->unavailable_since == 0 &&
-        (state->is_out || server->now >= state->unready_since + grace_period(server, node)))
+    if (state->unavailable_since == 0 && (state->is_out || is_overdue(server, node)))
         state->unavailable_since = server->now;
 }
 

@@ -12,8 +12,8 @@
 /* A node notices a lag within 9 steps, and closes connections after 4 more. A client finds the master in 5.
  * A clock may be a tenth slow. An open request adds one socket time-out. */
 #define ALLOWANCE_STEPS ((9 + 4 + 5) * 10 / 9)
-/* A server that applies slowly waits 4 more steps for the others' measurement, and 10 for a long entry. */
-#define SLOW_APPLY_STEPS ((4 + 10) * 10 / 9 + 1)
+/* A server that applies slowly waits 4 more steps for the others' measurement. */
+#define SLOW_APPLY_STEPS (4 * 10 / 9 + 1)
 
 static fl_time_us step_of(const struct fl_sim_life *life)
 {

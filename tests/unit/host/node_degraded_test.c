@@ -3,6 +3,7 @@
 #include <fairlead/inspect.h>
 #include <fairlead/placement.h>
 
+#include "host/node/host.h"
 #include "host/node/peer_state.h"
 #include "support/nodes.h"
 #include "support/test.h"
@@ -344,6 +345,11 @@ TEST(test_a_member_whose_restarts_have_ended_takes_over_from_a_broken_link)
 }
 
 /* In this ring, only node 1 reaches three working disks. */
+static bool lacks_space(const struct fl_node *node)
+{
+    return fl__peer_state_is_full(node) || node->transport.state.is_room_final;
+}
+
 TEST(test_the_leadership_finds_a_fit_voter_that_the_full_leader_does_not_reach)
 {
     struct nodes nodes;
@@ -372,11 +378,11 @@ TEST(test_a_leader_hands_over_if_a_disk_that_only_it_needs_is_full_again_and_aga
     struct fl__disk *disk = nodes.hosts[1].disk;
     for (int k = 0; k < 8 && nodes_status(&nodes, 3).role != FL_LEADER; k++) {
         fl__disk_set_capacity(disk, 0);
-        for (int tries = 0; tries < 100 && !fl__peer_state_is_full(nodes.hosts[1].node); tries++) {
+        for (int tries = 0; tries < 100 && !lacks_space(nodes.hosts[1].node); tries++) {
             (void)nodes_propose(&nodes, 0);
             nodes_run(&nodes, SECOND / 10);
         }
-        assert_true(fl__peer_state_is_full(nodes.hosts[1].node));
+        assert_true(lacks_space(nodes.hosts[1].node));
         nodes_run(&nodes, 2 * SECOND);
         fl__disk_set_capacity(disk, UINT64_MAX);
         nodes_run(&nodes, 10 * SECOND);

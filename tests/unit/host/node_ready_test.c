@@ -169,6 +169,23 @@ TEST(test_a_follower_that_cannot_store_new_entries_is_lagging)
     nodes_end(&nodes);
 }
 
+TEST(test_a_member_that_a_full_disk_has_left_behind_stays_unready_when_all_are_unfit)
+{
+    struct nodes nodes;
+    const uint32_t leader = begin(&nodes, 5), first = (leader + 1) % 3;
+    nodes.command_size = 1000;
+    fl__disk_set_capacity(nodes.hosts[first].disk, 0);
+    while (nodes_status(&nodes, first).applied + 5 > nodes_status(&nodes, leader).applied)
+        run_load(&nodes, leader, 1, 1, 0, 0);
+    fl__disk_set_capacity(nodes.hosts[(leader + 2) % 3].disk, 0);
+    while (nodes_status(&nodes, leader).log_room == FL_OK)
+        run_load(&nodes, leader, 1, 1, 0, 0);
+    run_load(&nodes, leader, 0, 5, 0, 0);
+    run_load(&nodes, leader, 0, 20, ALL ^ 1u << first, 1u << first);
+    expect_cause(&nodes, first, "disk_full");
+    nodes_end(&nodes);
+}
+
 TEST(test_a_full_disk_ends_readiness_only_while_a_majority_has_space)
 {
     for (uint32_t count = 1; count <= 3; count += 2) {

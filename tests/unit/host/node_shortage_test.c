@@ -71,6 +71,32 @@ TEST(test_reads_and_elections_survive_more_writes_than_two_full_disks_hold)
     }
 }
 
+TEST(test_a_value_that_does_not_fit_is_refused_alone)
+{
+    for (uint32_t small_disks = 1; small_disks < 8; small_disks++) {
+        struct nodes nodes;
+        const uint32_t leader = begin(&nodes, 3, small_disks);
+        for (uint32_t k = 0; k < 3; k++)
+            if (small_disks >> k & 1)
+                fl__disk_set_capacity(nodes.hosts[(leader + k) % 3].disk, MIB);
+        const bool fits_majority = (small_disks & (small_disks - 1)) == 0;
+        for (uint32_t k = 0; k < 12 && !fits_majority; k++) {
+            assert_int_equal(write_one(&nodes, k % 3, 2 * MIB), FL_ENOSPC);
+            for (uint32_t n = 0; n < 3; n++) {
+                assert_int_equal(write_one(&nodes, n, 100), FL_OK);
+                assert_true(nodes_status(&nodes, n).ready);
+            }
+            nodes_run(&nodes, NODES_SECOND);
+        }
+        if (small_disks == 1) { /* The leader hands over to a member with space. */
+            assert_int_equal(write_one(&nodes, leader, 2 * MIB), FL_ENOSPC);
+            nodes_run(&nodes, 7 * NODES_SECOND);
+        }
+        assert_true(!fits_majority || write_one(&nodes, nodes_await_leader(&nodes), 2 * MIB) == FL_OK);
+        nodes_end(&nodes);
+    }
+}
+
 /* Slow syncs and large writes both make the log prefer a file of several MiB. */
 TEST(test_a_smaller_file_is_used_if_the_preferred_one_does_not_fit)
 {

@@ -1,4 +1,5 @@
 /* availability_test.c - a node that is not ready for long sends its clients on. It is n1 of three. */
+#include "base/faults.h"
 #include "server/state/server.h"
 #include "support/places_world.h"
 #include "support/test.h"
@@ -102,16 +103,17 @@ TEST(test_elections_close_no_connection_even_with_slow_disks)
     world_destroy(world);
 }
 
-TEST(test_long_work_extends_the_grace_period_but_not_for_ever)
+TEST(test_a_backlog_closes_connections_only_if_another_node_is_faster)
 {
     struct world *world = create_world();
     struct fl_io_stream *client = client_after(world, "GET a\r\n");
     world->node->status.ready = false;
-    for (int seconds = 0; seconds < 15; seconds++) {
-        assert_true(is_open(client));
-        world->server->task.worked_at = world->now;
-        world_wait(world, 1000000);
-    }
+    world->node->status.faults = FL__FAULT(CATCHING_UP) | FL__FAULT(APPLIES_LATE);
+    world->node->status.commit = 100;
+    world_wait(world, 30000000);
+    assert_true(is_open(client));
+    world->node->status.faults |= FL__FAULT(PASSED_OVER);
+    world_wait(world, 1500000);
     assert_false(is_open(client));
     world_destroy(world);
 }
@@ -227,8 +229,23 @@ TEST(test_a_replica_with_a_fault_is_listed_only_if_there_is_no_other)
     expect_part(client, "SENTINEL REPLICAS mymaster", "s_down,slave");
     world->node->status.unfit_peers |= 1 << 2;
     expect(client, "CLUSTER SLOTS", "*1\r\n*5\r\n" SLOTS NODE_1 NODE_2 NODE_3);
+    world->node->status.peers[1].is_full = true;
+    expect(client, "CLUSTER SLOTS", "*1\r\n*4\r\n" SLOTS NODE_1 NODE_3);
     let_lead(world, 2);
     expect(client, "CLUSTER SLOTS", "*1\r\n*4\r\n" SLOTS NODE_2 NODE_1);
     expect_part(client, "CLUSTER NODES", " master - ");
+    world_destroy(world);
+}
+
+TEST(test_the_only_member_keeps_its_clients)
+{
+    struct world *world = create_world();
+    let_lead(world, 1);
+    world->node->status.peer_count = 1;
+    struct fl_io_stream *client = client_after(world, "SUBSCRIBE news\r\n");
+    world->node->status.ready = false;
+    world_wait(world, OUTAGE_US);
+    assert_true(is_open(client));
+    expect_part(client_connect(world), ASK_MASTER, "*2\r\n");
     world_destroy(world);
 }
