@@ -258,16 +258,24 @@ static bool replace_state(const char *directory, const char *text)
     return good;
 }
 
-bool fl__cluster_save(const struct fl__cluster *cluster)
+bool fl__cluster_try_save(const struct fl__cluster *cluster)
 {
     cJSON *json = state_as_json(cluster);
     char *text = cJSON_Print(json);
     bool good = text != NULL && replace_state(cluster->directory, text) &&
                 (fl__sync_parent(fl__path_join(cluster->directory, FL__STATE_FILE).text) || errno == EACCES);
-    if (!good)
-        refuse_directory(cluster->shown, "cannot store the state file");
+    const int error = errno;
     cJSON_Delete(json);
     free(text);
+    errno = error;
+    return good;
+}
+
+bool fl__cluster_save(const struct fl__cluster *cluster)
+{
+    const bool good = fl__cluster_try_save(cluster);
+    if (!good)
+        refuse_directory(cluster->shown, "cannot store the state file");
     return good;
 }
 

@@ -57,6 +57,8 @@ int fl__cluster_say_none(const char *directory); /* Prints that error; returns i
 void fl__cluster_close(struct fl__cluster *cluster);
 /* Writes the state file, whole or not at all. */
 bool fl__cluster_save(const struct fl__cluster *cluster);
+/* Sets errno, and prints nothing. A stop need not be saved: a process that has ended is recognized anyway. */
+bool fl__cluster_try_save(const struct fl__cluster *cluster);
 /* Gives a new one its names, ports and id; it exists once it is saved. */
 bool fl__cluster_shape(struct fl__cluster *cluster, unsigned count, unsigned port);
 /* Removes the state file and the nodes' directories. Nothing may run. */

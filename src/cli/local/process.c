@@ -296,6 +296,8 @@ bool fl__process_start(struct fl__cluster *cluster, unsigned node, unsigned memo
         close(log);
     if (!good || fl__cluster_save(cluster))
         return good;
+    fl__say_fact("", "then repeat the command: %s stays stopped until its process can be recorded",
+                 cluster->nodes[node].name);
     fl__process_stop(cluster, node); /* Nobody would find it again. */
     (void)fl__process_wait(cluster, node, STOP_PATIENCE);
     return false;

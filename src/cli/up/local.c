@@ -78,8 +78,7 @@ static int run_down(const struct fl__command_line *call)
     int code = fl__cluster_need(&cluster, fl__settings_text(&call->settings, "dir"));
     if (code == FL__EXIT_OK) {
         code = stop_all(&cluster, fl__settings_number(&call->settings, "timeout"), stopped, sizeof stopped);
-        bool saved = fl__cluster_save(&cluster);
-        code = code == FL__EXIT_OK && !saved ? FL__EXIT_REFUSED : code;
+        (void)fl__cluster_try_save(&cluster);
         if (code == FL__EXIT_OK && !fl__settings_flag(&call->settings, "quiet")) {
             if (stopped[0] == '\0')
                 printf("No node of %s was running.\n", cluster.shown);
@@ -183,8 +182,7 @@ static int stop_one(struct one *one)
     if (!fl__process_wait(&one->cluster, one->node, one->timeout))
         return say_not_stopped(&one->cluster, one->node, one->timeout);
     forget(&one->cluster, one->node);
-    if (!fl__cluster_save(&one->cluster))
-        return FL__EXIT_REFUSED;
+    (void)fl__cluster_try_save(&one->cluster);
     if (one->quiet)
         return FL__EXIT_OK;
     printf("%s is stopped.\n", name);

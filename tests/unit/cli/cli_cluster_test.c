@@ -546,9 +546,10 @@ static void test_a_node_that_could_not_be_found_again_is_not_started(void **stat
     char path[128], address[32];
     snprintf(address, sizeof address, "127.0.0.1:%s", place->port);
     assert_runs(place, 0, "up", "1", "--port", place->port, "--timeout", PATIENCE);
-    assert_runs(place, 0, "down", "--timeout", PATIENCE);
     snprintf(path, sizeof path, "%s/fairlead-data/" FL__STATE_FILE ".new", place->directory);
     assert_int_equal(mkdir(path, 0777), 0); /* Where it is written before it takes its name. */
+    assert_runs(place, 0, "stop", "n1", "--timeout", PATIENCE);
+    assert_runs(place, 0, "down", "--timeout", PATIENCE);
     assert_runs(place, 1, "start", "n1", "--timeout", PATIENCE);
     assert_said(place, "cannot store the state file");
     assert_said(place, "Is a directory");
