@@ -39,7 +39,7 @@
  *   vitals            memory_max and disk_max; 0: no limit. With a web port also its clients' commands in
  *                     the last second: writes, writes_p50_us, writes_p99_us, and the same for reads.
  *   health, damage    As in /status.json.
- *   fault, remedy     Why the node is not ready, apart from an election, and what helps; else absent.
+ *   fault, remedy     What hinders its serving, apart from an election, and what helps; else absent.
  *   founded, drained  All initial members have met; the node accepts no clients.
  *   leaderless_us     How long it has known no leader, at most since its start; 0 if it knows one.
  *   election_timeout_us, version, uptime_us

@@ -9,7 +9,7 @@ import { decode, encode } from '../../web/link.js';
 import { parse, spans } from '../../web/markdown.js';
 import { committedTerms, describe, pictureOf, windowOf } from '../../web/panels/matrix.js';
 import { groupsOf } from '../../web/panels/ring.js';
-import { judge } from '../../web/panels/verdict.js';
+import { causeOf, judge } from '../../web/panels/verdict.js';
 import { endOfLine, markOf, neighbour } from '../../web/steps.js';
 import { partsOf, placeOf, showsOf, title } from '../../web/story.js';
 import { languages, translate } from '../../web/strings.js';
@@ -361,6 +361,16 @@ test('the term is the one that the leader leads, and without one the highest', (
   const nodes = VIEW.nodes.map((one) => ({ ...one, term: one.name === 'B' ? 9 : one.term }));
   assert.deepEqual([judge({ ...VIEW, nodes }).leader, judge({ ...VIEW, nodes }).term], ['A', 3]);
   assert.equal(judge({ ...VIEW, nodes: nodes.map((one) => ({ ...one, role: 'follower' })) }).term, 9);
+});
+
+test('a degraded verdict names its cause', () => {
+  const cause = (health, fault) =>
+    causeOf({ nodes: [node('A', [1], { role: 'leader', health }), ...['B', 'C'].map((n) => node(n, [1], { fault }))] });
+  const refusal = 'the disks of B, C are full, writes are refused';
+  assert.equal(cause(`degraded: ${refusal}`, 'its disk is full'), refusal);
+  assert.equal(cause('healthy', 'its disk is full'), 'B, C: its disk is full');
+  assert.equal(cause('degraded: A could not save its last snapshot'), 'A could not save its last snapshot');
+  assert.equal(cause('degraded: 2 of 3 up, tolerates 0 more'), '');
 });
 
 test('a follower that is not ready makes the cluster degraded', () => {

@@ -119,7 +119,7 @@ export function judge(view, age_us = 0) {
   else if (up < needs) health = patience_us > 0 ? 'starting' : 'unavailable';
   else if (!leader && view.live) health = patience_us > 0 ? 'electing' : 'unavailable';
   else if (!leader) health = living.some(({ role }) => STANDS.has(role)) ? 'electing' : 'leaderless';
-  else if (up < voters.length || leader.health.startsWith('degraded') || unreadyOf(view)) health = 'degraded';
+  else if (up < voters.length || leader.health.startsWith('degraded') || faultsOf(view)) health = 'degraded';
   const parted = up < living.length;
   return {
     health,
@@ -162,11 +162,21 @@ function together(view, living, leader) {
   return leader ? around(leader) : Math.max(0, ...living.map(around));
 }
 
-const unreadyOf = (view) => view.nodes.filter((node) => node.fault).map(({ name }) => name).join(', ');
+function faultsOf({ nodes }) {
+  const faults = new Set(nodes.map(({ fault }) => fault).filter(Boolean));
+  const namesWith = (fault) => nodes.filter((node) => node.fault === fault).map(({ name }) => name).join(', ');
+  return [...faults].map((fault) => `${namesWith(fault)}: ${fault}`).join('; ');
+}
+
+// Why the cluster is degraded, in the nodes' words; '' if nodes are only down. Refused writes matter most.
+export function causeOf(view) {
+  const reported = /^degraded: (?!\d+ of )(.*)/.exec(leaderOf(view).health)?.[1] ?? '';
+  return reported.includes('writes are refused') ? reported : faultsOf(view) || reported;
+}
 
 function sentence(page, { health, up, parted, voters, needs, tolerates, leader }) {
   const count = page.t(!parted ? 'verdict.up' : leader ? 'verdict.reach-leader' : 'verdict.reach-others', up, voters);
   if (health === 'unavailable') return page.t(up < needs ? 'verdict.no-quorum' : 'verdict.no-leader', count, needs);
-  if (health === 'degraded' && unreadyOf(page.view)) return page.t('verdict.unready', count, unreadyOf(page.view));
+  if (health === 'degraded' && causeOf(page.view)) return page.t('verdict.cause', count, causeOf(page.view));
   return page.t(`verdict.${health}`, count, tolerates);
 }

@@ -1,5 +1,5 @@
 // vitals.js - a running cluster at first sight: reads and writes per second with their latencies and the last hour, and
-// for each node its state, its lag and its use of memory and disk.
+// for each node its state, its lag, its use of memory and the size of its log.
 //
 // The latencies are those of the slowest node: an average would hide it.
 import { h, keyed, put, say, set, svg } from '../dom.js';
@@ -119,7 +119,7 @@ function nodesPart(page) {
     if (language !== page.language) {
       language = page.language;
       say(caption, page.t('live.nodes'));
-      put(head, ['node', 'lag', 'memory', 'disk'].map((name) => h('th', { scope: 'col' }, page.t(`live.${name}`))));
+      put(head, ['node', 'lag', 'memory', 'log'].map((name) => h('th', { scope: 'col' }, page.t(`live.${name}`))));
     }
     const fill = (row, node) => fillRow(page, row, node);
     keyed(body, page.view.nodes, ({ name }) => name, () => h('tr', {}), fill);

@@ -103,6 +103,8 @@ static void add_who(struct fl__reply *out, const struct fl__overview *overview)
     /* Each election brings these two faults, and the page shows elections in its own way. */
     const struct fl__fault_row *fault =
         fl__faults_why_unready(node->faults & ~(FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP)));
+    if (fault == NULL) /* A node with a full disk stays ready if no other voter is fit. */
+        fault = fl__faults_first(node->faults, FL__SERVE_BESIDE_FIT);
     if (fault != NULL)
         fl__reply_print(out, ",\"fault\":\"%s\",\"remedy\":\"%s\"", fault->cause, fault->remedy);
     fl__reply_print(out, ",\"founded\":%s,\"leaderless_us\":%" PRIu64 ",\"election_timeout_us\":%" PRIu64,
