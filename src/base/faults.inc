@@ -36,7 +36,7 @@ FAULT(LOAD_FAILED, "load_failed", DAMAGED, UNUSABLE | FL__USE_LOG | FL__CAMPAIGN
       "it cannot restore its state", "remove the cause that its log names; the node tries again by itself")
 FAULT(CALLBACK_STUCK, "callback_stuck", DAMAGED, FL__SERVE | FL__LEAD | FL__CAMPAIGN,
       node->machine_report.is_stuck,
-      "a callback does not return", "look at that thread in a debugger, then restart the program")
+      "a callback does not return", "find in a stack trace what the callback waits for; the node goes on when it returns")
 FAULT(CANNOT_APPLY, "cannot_apply", DAMAGED, UNUSABLE | FL__CAMPAIGN,
       fl__node_is_stuck(node),
       "it cannot apply committed entries", "remove the cause that its log names")
@@ -77,7 +77,7 @@ FAULT(NO_INODES, "no_inodes", DISK, FL__SERVE_BESIDE_FIT | FL__LEAD,
       "it gets no inode, although its disk has space", "check df -i and the quotas. Delete files on that disk, but none in the data directory")
 FAULT(NO_PERMISSION, "no_permission", DISK, FL__SERVE_BESIDE_FIT | FL__LEAD,
       fl__peer_state_lacks(node, FL_RESOURCE_PERMISSION),
-      "it has no permission to write in its data directory", "correct the owner and the mode of that directory (chown, chmod)")
+      "it has no permission to write in its data directory", "correct the owner and the mode of that directory and of all files in it (chown -R, chmod -R u+rwX)")
 FAULT(DISK_FULL, "disk_full", DISK, FL__SERVE_BESIDE_FIT | FL__LEAD,
       fl__peer_state_lacks(node, FL_RESOURCE_SPACE),
       "its disk is full", "free space on that disk, but delete nothing in the data directory")
@@ -86,7 +86,7 @@ FAULT(LOG_FULL, "log_full", DISK, FL__LEAD,
       "its log is full", "wait for the next snapshot. If snapshots fail, remove the cause that its log names")
 FAULT(SHORT_OF_SPACE, "short_of_space", DISK, FL__LEAD,
       node->health.is_short_of_space,
-      "its disk is short of space", "free space on that disk, but delete nothing in the data directory")
+      "its disk was short of space within the last minute", "if this lasts or recurs, free space on that disk, but delete nothing in the data directory")
 
 /* Its state is not current: host/placement/health.h. */
 FAULT(LOADING, "loading", LOADING, FL__SERVE,

@@ -107,7 +107,7 @@ export const FAULTS = [
   ['a failed disk', ['both followers'], disk('broken'), mendAndRestart, 4008, (name) => `${name} is damaged: its disk`,
     /network|firewall|FL4016|FL4017|recover/],
   ['a full disk', ONE, fillDisk, mendDisk('full'), 4018, (name) => `the disk of ${name} is full`, NETWORK],
-  ['a small disk', ONE, shrinkDisk, enlargeDisk, 4025, (name) => `the disk of ${name} has no space`, NETWORK],
+  ['a small disk', ONE, shrinkDisk, enlargeDisk, 4025, (name) => `the disk of ${name} ha[sd] no space`, NETWORK],
   ['a broken link', ONE, breakLink, mendLinks, 4017, unreachable, DISKS],
   ['a one-way link', ONE, dropOneWay, mendLinks, 4017, unreachable, DISKS],
   ['a wrong MTU', ['a follower'], lowerMtu, mendLinks, 4017, (name) => `${pair(name, 'n\\d')} keep losing`, DISKS],

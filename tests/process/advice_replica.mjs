@@ -71,7 +71,7 @@ async function quarantinedWithFullDisk(site) {
     await site.run('snapshot', '--timeout', '2s');
     return (await site.status(name)).outvoted;
   }, WAITING);
-  await site.finding(4020, new RegExp(`${name} is quarantined[^]*follow FL4025: the disk of ${name} has no space`));
+  await site.finding(4020, new RegExp(`${name} is quarantined[^]*follow FL4025: the disk of ${name} ha[sd] no space`));
   await site.expect(5, new RegExp(`${name} has a full disk`), 'status');
   site.mend(name, 'crowded');
   // A comparison without a file may have caused the quarantine. Then no snapshot has failed, and none is advised.

@@ -45,9 +45,9 @@ void fl__overview_full_disks(const struct fl_node_status *status, char out[FL__F
         }
         snprintf(names + used, sizeof names - used, "%s%s", count++ > 0 ? ", " : "", peer->member.name);
     }
-    if (count == 0) /* The leader has space for small entries only, or has not reported its disk yet. */
-        snprintf(out, FL__FULL_DISKS_SIZE, "the disk of %s has no space for the write",
-                 leader != NULL ? leader->member.name : "the leader");
+    if (count == 0) /* The disks have space for smaller entries only, or their reports are under way. */
+        snprintf(out, FL__FULL_DISKS_SIZE, "the disk of %s%s has no space for a write of this size",
+                 leader != NULL ? leader->member.name : "the leader", voters > 1 ? " or of a follower" : "");
     else
         snprintf(out, FL__FULL_DISKS_SIZE, count == 1 ? "the disk of %s is full" : "the disks of %s are full",
                  names);

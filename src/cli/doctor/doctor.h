@@ -187,7 +187,7 @@ fl__node_rule fl__rules_machine_history;
 
 fl__node_rule fl__rules_faults, fl__rules_faults_lag, fl__rules_sync_slow;
 /* Adds to the last finding what the fault forbids, and its remedy. */
-void fl__rules_faults_say(struct fl__findings *out, const struct fl__view *view,
+void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
                           const struct fl__fault_row *row);
 
 /* ------------------------------------------------------------- different histories (rules_log_mismatch.c) */

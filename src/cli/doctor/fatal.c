@@ -97,6 +97,7 @@ static void say_remedy(const struct fl__exam *exam, const struct fl__fatal_entry
     char skip[FL__WORD_SIZE + 32];
     const char *options = exam->options;
     const bool has_copy = entry->passed[0] != '\0';
+    const char *force = entry->had_applied[0] != '\0' && !has_copy ? " --force" : "";
     snprintf(skip, sizeof skip, "%s skip %" PRIu64, exam->program, entry->index);
     if (entry->is_difference) {
         fl__finding_say(out, "now", FL__OTHER_RESULTS);
@@ -113,12 +114,13 @@ static void say_remedy(const struct fl__exam *exam, const struct fl__fatal_entry
     if (entry->lacks_memory) {
         fl__finding_say(out, "do", "restart the stopped nodes with more memory (ulimit, cgroup)");
         fl__finding_say(out, "", "if they stay stopped: %s --retry%s", skip, options);
-        fl__finding_say(out, "or", "if there is no more memory%s: %s%s",
-                        has_copy ? "" : ", discard the write", skip, options);
+        fl__finding_say(out, "or", "if there is no more memory%s: %s%s%s",
+                        has_copy ? "" : ", discard the write", skip, force, options);
     } else if (entry->had_applied[0] != '\0' && !has_copy) {
         fl__finding_say(out, "do", "%s may have applied it before a restart, so retry: %s --retry%s",
                         entry->had_applied, skip, options);
-        fl__finding_say(out, "or", "skip it, which may lose an acknowledged write: %s%s", skip, options);
+        fl__finding_say(out, "or", "skip it, which may lose an acknowledged write: %s%s%s", skip, force,
+                        options);
     } else {
         fl__finding_say(out, "do", "to get past it: %s%s", skip, options);
         fl__finding_say(out, "", "if the nodes were killed or lacked memory: %s --retry%s", skip, options);

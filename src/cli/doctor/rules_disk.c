@@ -122,6 +122,18 @@ static uint64_t expected_snapshot_size(const struct fl__survey *survey, const st
     return newest->snapshot_size;
 }
 
+static void add_past_shortage(const struct fl__exam *exam, const struct fl__view *view,
+                              struct fl__findings *out)
+{
+    fl__finding_add(out, FL__WARNING, FL__CODE_LITTLE_ROOM,
+                    "the disk of %s had no space for its last snapshot", fl__view_name(view));
+    if (view->vitals.disk_free != 0)
+        fl__finding_say(out, "now", "%s are free", FL__SIZE_TEXT(view->vitals.disk_free));
+    fl__finding_say(out, "do", "if there is space now, take a snapshot: %s snapshot%s", exam->program,
+                    exam->options);
+    fl__finding_say(out, "", "otherwise free space on that disk first. Check df, df -i and the quotas");
+}
+
 /* A disk that is full has a finding of its own. */
 void fl__rules_disk_room(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
@@ -129,16 +141,17 @@ void fl__rules_disk_room(const struct fl__exam *exam, const struct fl__view *vie
     const struct fl__vitals *vitals = &view->vitals;
     const bool is_small =
         vitals->disk_free != 0 && (vitals->disk_free + vitals->snapshots_size) / KEPT_MAX < size;
-    if (!view->answers || fl__view_has(view, FL__FAULT(DISK_FULL)) ||
-        (!is_small && !fl__disk_lacks_snapshot_space(view)))
+    if (!view->answers || fl__view_has(view, FL__FAULT(DISK_FULL)))
         return;
+    if (!is_small) {
+        if (fl__disk_lacks_snapshot_space(view))
+            add_past_shortage(exam, view, out);
+        return;
+    }
     fl__finding_add(out, FL__WARNING, FL__CODE_LITTLE_ROOM,
                     "the disk of %s has no space for another snapshot", fl__view_name(view));
-    if (is_small)
-        fl__finding_say(out, "now", "%s are free, and a snapshot needs about %s",
-                        FL__SIZE_TEXT(vitals->disk_free), FL__SIZE_TEXT(size));
-    else
-        fl__finding_say(out, "now", "it %s", view->snapshot_failure);
+    fl__finding_say(out, "now", "%s are free, and a snapshot needs about %s",
+                    FL__SIZE_TEXT(vitals->disk_free), FL__SIZE_TEXT(size));
     fl__finding_say(out, "then", "without a new snapshot, the log grows up to its limit");
     fl__finding_say(
         out, "do",

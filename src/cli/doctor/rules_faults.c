@@ -51,18 +51,21 @@ static enum fl__fault_id find_first(const struct fl__view *view, uint32_t code)
 }
 
 /* An older node does not follow the table, so its fault may forbid other things. */
-void fl__rules_faults_say(struct fl__findings *out, const struct fl__view *view,
+void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
                           const struct fl__fault_row *row)
 {
     const bool stops_serving = row->forbids & (FL__SERVE | FL__SERVE_BESIDE_FIT);
     const bool stops_leading = row->forbids & (FL__LEAD | FL__CAMPAIGN);
-    if (view->lists_faults)
+    const bool needs_other_voter = !(row->forbids & (FL__SERVE | FL__CAMPAIGN));
+    if (view->lists_faults && needs_other_voter && exam->survey.count == 1)
+        fl__finding_say(out, "fault", "%s", row->word);
+    else if (view->lists_faults)
         fl__finding_say(out, "fault", "%s, which forbids %s%s%s", row->word,
                         !stops_serving  ? "leading"
                         : stops_leading ? "serving and leading"
                                         : "serving",
                         row->forbids & FL__SEND_STATE ? ", and sending its state" : "",
-                        row->forbids & (FL__SERVE | FL__CAMPAIGN) ? "" : " while another voter is fit");
+                        needs_other_voter ? " while another voter is fit" : "");
     fl__finding_say(out, "do", "%s", row->remedy);
 }
 
@@ -78,7 +81,7 @@ static void say_steps(struct fl__findings *out, const struct fl__exam *exam, con
                         FL__WORDING(&exam->survey, FILES_RETURN));
     } else if (id == FL__NODE_FAULT_DISK_FAILED) {
         fl__finding_say(out, "", "when the disk works again, %s", FL__WORDING(&exam->survey, DISK_WORKS));
-    } else if (headings[id].code == FL__CODE_MACHINE_FAILS) {
+    } else if (headings[id].code == FL__CODE_MACHINE_FAILS && id != FL__NODE_FAULT_CALLBACK_STUCK) {
         fl__finding_say(out, "", "keep its data directory; %s", FL__WORDING(&exam->survey, STATE_FAILS));
     } else if (id == FL__NODE_FAULT_QUARANTINED && (fl__disk_fault(view) || view->snapshot_failure[0])) {
         fl__causes_say(out, exam, view);
@@ -117,7 +120,7 @@ static void add_fault(const struct fl__exam *exam, const struct fl__view *view, 
         fl__finding_say(out, "do", "if it does not serve again within seconds, read its log, and restart it");
         return;
     }
-    fl__rules_faults_say(out, view, row);
+    fl__rules_faults_say(out, exam, view, row);
     say_steps(out, exam, view, id);
 }
 
@@ -134,7 +137,8 @@ void fl__rules_faults_lag(const struct fl__exam *exam, const struct fl__view *vi
 {
     const struct fl__view *leader = fl__survey_leading(&exam->survey);
     const uint64_t behind = fl__survey_behind(&exam->survey, view);
-    const enum fl__fault_id id = find_first(view, FL__CODE_BEHIND);
+    const enum fl__fault_id id =
+        view->ready ? FL__NODE_FAULT_APPLIES_LATE : find_first(view, FL__CODE_BEHIND);
     const struct fl__fault_row *row = id < FL__NODE_FAULT_COUNT ? fl__fault_row(id) : NULL;
     const bool is_late =
         view->ready ? fl__view_has(view, FL__FAULT(APPLIES_LATE)) : fl__view_is_catching_up(view);
@@ -147,14 +151,14 @@ void fl__rules_faults_lag(const struct fl__exam *exam, const struct fl__view *vi
                     : behind >= FL__FAR_BEHIND ? "far behind the leader"
                                                : "slow",
                     cause[0] != '\0' ? ": " : "", cause);
-    fl__finding_say(out, "now",
-                    "it has applied %" PRIu64 " of %" PRIu64 " committed entries; %" PRIu64
-                    " are not on its disk",
-                    view->applied, leader->commit, behind);
+    fl__finding_say(out, "now", "it has applied %" PRIu64 " of %" PRIu64 " committed entries", view->applied,
+                    leader->commit);
+    if (behind > 0)
+        fl__finding_say(out, "", "its disk lacks %" PRIu64 " of them", behind);
     if (view->vitals.has_late_requests)
         fl__finding_say(out, "", "it reports requests that have timed out, or are about to");
     if (!is_late || row == NULL || view->snapshot_failure[0] != '\0')
         fl__causes_say(out, exam, view);
     else if (!fl__causes_refer(out, out->subject))
-        fl__rules_faults_say(out, view, row);
+        fl__rules_faults_say(out, exam, view, row);
 }

@@ -38,7 +38,7 @@ void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__vie
         fl__finding_say(out, "now", "they differ at entry %" PRIu64 "%s%s", view->results_differ,
                         view->results_detail[0] != '\0' ? ": " : "", view->results_detail);
     if (view->is_in_doubt) {
-        fl__rules_faults_say(out, view, fl__fault_row(FL__NODE_FAULT_IN_DOUBT));
+        fl__rules_faults_say(out, exam, view, fl__fault_row(FL__NODE_FAULT_IN_DOUBT));
         fl__finding_say(out, "", "if its program has changed, start a corrected one");
         return;
     }

@@ -502,13 +502,15 @@ static const struct fl_explanation pages[] = {
      "Never restore a copy of a data directory if the node has run since then: start the node with an empty directory, "
      "--join and --replace (docs/server/disks.md). If nothing was restored, turn off the disk's volatile write cache, or replace "
      "the disk. The finding ends after a week, or when the nodes that noticed it have been restarted."},
-    {FL__CODE_LITTLE_ROOM, "warning", "a disk has no space for another snapshot",
-     "A node keeps its last two snapshots while it writes the next one. The disk of this node has less space "
-     "than three snapshots of the present size need. When the disk is full, a node that has other members "
+    {FL__CODE_LITTLE_ROOM, "warning", "a disk is, or was, short of space",
+     "The disk has no room for three snapshots: a node keeps two while it writes the next. Or the node's last "
+     "snapshot found no space. Or, within the last minute, the node gave up log entries or refused a large value "
+     "for lack of space (the fault short_of_space). When the disk is full, a node that has other members "
      "deletes its older snapshot and compacts its log by itself. It may refuse writes meanwhile (FL3005). A "
      "leader with so little space hands over to a voter that has more.",
      "There is more data than the disk was planned for, or something else uses the space.",
-     "Free space on the disk of the data directory, or give the node a larger disk. Delete nothing in that directory."},
+     "Free space on the disk of the data directory, or give the node a larger disk. Delete nothing in that directory. "
+     "If a snapshot has failed and there is space now, take one: fairlead snapshot."},
     {FL__CODE_MANY_TERMS, "warning", "the log has very many terms",
      "Each new leader begins a term, and all nodes remember for each term where it begins in the log. After a million "
      "terms, this takes 16 MB of memory on each node, and as much in every snapshot.",

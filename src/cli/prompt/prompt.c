@@ -142,7 +142,7 @@ static int settle(struct session *session, const struct fl__typed *words, enum f
         until = fl__now() + 1000000;
     if (heard == FL__READ_INTERRUPT && session->terminal)
         fputc('\n', stdout);
-    bool there = go_on(session, heard == FL__READ_END ? "is gone" : "has not answered", until);
+    bool there = go_on(session, heard == FL__READ_END ? "closed the connection" : "has not answered", until);
     if (queued) {
         fl__say_error(FL__CODE_MULTI_GONE, "the transaction was lost with %s; none of it was executed",
                       before);
@@ -267,7 +267,7 @@ static int print_messages(struct session *session, const struct fl__typed *words
             return FL__EXIT_OK;
         }
         fl_time_us until = fl__now() + session->route.asker.timeout;
-        if (!go_on(session, "is gone, and messages published meanwhile are lost", until) ||
+        if (!go_on(session, "closed the connection, and messages published meanwhile are lost", until) ||
             fl__talk_send(talk, words->list, words->count, until) != FL__READ_WHOLE)
             return say_unreachable(session);
     }
@@ -335,7 +335,7 @@ static int run_command(struct session *session, const struct fl__typed *words)
     const fl_time_us wait = session->queues ? 0 : fl__typed_wait(words);
     bool queued = session->queues, redirected = false;
     if (!fl__talk_is_there(&session->route.talk)) {
-        if (!go_on(session, "is gone", until))
+        if (!go_on(session, "closed the connection", until))
             return say_unreachable(session);
         if (queued) {
             fl__say_error(FL__CODE_MULTI_GONE,
@@ -431,7 +431,7 @@ static void make_prompt(struct session *session, char *out, size_t size)
 {
     const char *mark = session->colours ? "\1" : "";
     if (session->follows && !session->queues && !fl__talk_is_there(&session->route.talk))
-        go_on(session, "is gone", fl__now() + 3 * PATIENCE);
+        go_on(session, "closed the connection", fl__now() + 3 * PATIENCE);
     else if (session->follows && !session->stateful)
         follow_leader(session);
     char database[16] = "";

@@ -20,6 +20,8 @@ uint64_t fl__disk_delay_us(const struct fl__view *view)
 
 bool fl__disk_lacks_snapshot_space(const struct fl__view *view)
 {
+    if (fl__view_has(view, FL__FAULT(NO_INODES))) /* The kernel gives the same error for both. */
+        return false;
     return view->snapshot_lacks_space && (view->snapshot_failed != 0 || view->outvoted != 0 || !view->ready);
 }
 

@@ -11,6 +11,7 @@
  *   unknown      nobody answers */
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
+#include "cli/query/disk_fault.h"
 #include "cli/query/older_status.h"
 #include "cli/query/refusal.h"
 #include "cli/query/status_reply.h"
@@ -389,7 +390,11 @@ static const char *find_state_trouble(const struct fl__survey *survey, const str
             return "nodes have different data";
         if (fl__view_has_other_results(view) || view->fatal_is_difference)
             return "results differ from those that callers got";
-        if (fl__view_has_failing_machine(view))
+        if (view->snapshot_failed != 0 && own_condition(view) == FULL && view->voter && view->is_up)
+            continue; /* The verdict counts the full disk, which is the cause. */
+        if (view->snapshot_failed != 0 && fl__disk_lacks_snapshot_space(view))
+            trouble = "a disk had no space for a snapshot";
+        else if (fl__view_has_failing_machine(view))
             trouble = view->snapshot_failed != 0 ? "snapshots fail" : "a state machine fails";
         else if (trouble == NULL && view->ready && fl__view_has(view, FL__FAULT(APPLIES_LATE)))
             trouble = "entries are applied late";

@@ -10,6 +10,7 @@
  * docs/decisions/058-logins-are-confirmed-with-the-cluster.md. */
 #include "server/session/confirm.h"
 
+#include "base/faults.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
@@ -446,8 +447,19 @@ void fl__confirm_call_end(struct fl__client *client, bool is_started)
         fl__link_remove(&client->login.waiting);
 }
 
+/* Why the node is not ready, unless that only repeats the refusal; otherwise "". */
+static const char *find_cause(const struct fl_server *server)
+{
+    struct fl_node_status status = {0};
+    if (server->node != NULL)
+        fl_node_status(server->node, &status);
+    const struct fl__fault_row *fault =
+        fl__faults_why_unready(status.faults & ~(FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP)));
+    return fault != NULL ? fault->cause : "";
+}
+
 /* The same errors as for a command that reached the node, but for a follower that is only behind. */
-static void complain_of_keys(struct fl__client *client, const struct fl__command *command)
+static void complain_of_keys(struct fl__client *client, const struct fl__command *command, const char *cause)
 {
     struct fl_server *server = client->server;
     struct fl_node_status status = {0};
@@ -461,8 +473,8 @@ static void complain_of_keys(struct fl__client *client, const struct fl__command
     if (status.role != FL_LEADER && reaches_leader(&status) && up > voters / 2 &&
         status.read_delay != FL_READ_UNCONFIRMED)
         fl__error(&client->out, FL__CODE_UNCONFIRMED,
-                  "%s has not caught up with its leader; %s, ask another node", server->settings.name,
-                  is_write ? "not written" : "not read");
+                  "%s has not caught up with its leader%s%s; %s, ask another node", server->settings.name,
+                  cause[0] != '\0' ? ": " : "", cause, is_write ? "not written" : "not read");
     else
         fl__error_outcome(&client->out, server, obstacle != FL_OK ? obstacle : FL_EUNAVAILABLE, is_write);
 }
@@ -492,8 +504,9 @@ void fl__confirm_complain(struct fl__client *client, const struct fl__command *c
     if (is_late(client))
         client->login.timed_out_at = server->now;
     const enum scope scope = scope_of(client, &call);
+    const char *cause = find_cause(server);
     if (scope == SCOPE_KEYS || (scope == SCOPE_STALE && is_stopped_by_successor(server))) {
-        complain_of_keys(client, command);
+        complain_of_keys(client, command, cause);
         return;
     }
     if (!server->loading->has_loaded && server->logins->log_users == NULL && refusal != REFUSAL_ANONYMOUS)
@@ -502,9 +515,10 @@ void fl__confirm_complain(struct fl__client *client, const struct fl__command *c
                   refusal == REFUSAL_LEVEL ? "level the cluster has" : "users there are");
     else
         fl__error(&client->out, FL__CODE_UNCONFIRMED,
-                  "%s cannot confirm with a majority which %s%s; not done, ask another node",
+                  "%s cannot confirm with a majority which %s%s%s%s; not done, ask another node",
                   server->settings.name,
-                  refusal == REFUSAL_LEVEL ? "level the cluster has" : "users there are", verdicts[refusal]);
+                  refusal == REFUSAL_LEVEL ? "level the cluster has" : "users there are", verdicts[refusal],
+                  cause[0] != '\0' ? ": " : "", cause);
     if (is_login(command) && find_credentials(&call, &name, &password))
         fl__denials_add_login(client, name, command->name);
     /* Commands behind a failed AUTH, SELECT or MULTI must not run as another user, in another database or

@@ -46,15 +46,17 @@ static const struct fl_explanation explanations[] = {
      "slow.",
      "Read the data before you repeat the command. You can repeat it at once if it is idempotent, as with "
      "SET to the same value. If this happens often: fairlead status, and the fsync latency in /metrics."},
-    {FL__CODE_LOG_FULL, "OOM", "the log is full",
+    {FL__CODE_LOG_FULL, "OOM", "the log or a disk has no room",
      "The leader's log has reached its size limit (--log-max), or its disk or those of a majority are full. A follower "
-     "with a full disk also refuses the writes of its own clients. Nothing was written. Reads work, unless that "
-     "follower falls behind.",
+     "with a full disk also refuses the writes of its own clients. A value that is too large for the free space is "
+     "refused alone, while smaller writes work. Nothing was written. Reads work, except on a follower that falls behind.",
      "The log is compacted after each snapshot. It becomes full if writes fill it before the next snapshot "
-     "is complete, if snapshots fail, or while an upgrade is not complete.",
-     "Send the command again after some seconds. If it happens often, raise --log-max, and restart the nodes "
-     "one after the other; fairlead doctor reports if snapshots fail. If a disk is full, free 64 MiB at "
-     "least: writes then resume automatically. Delete nothing in the data directory."},
+     "is complete, if snapshots fail, or while an upgrade is not complete. A node that lacks inodes, file descriptors "
+     "or the permission to create a log file acts as on a full disk. The error names the cause.",
+     "If the log is full, send the command again after some seconds. If it happens often, raise --log-max, and restart the nodes "
+     "one after the other; fairlead doctor reports if snapshots fail. If a disk is full, free at least 1 MiB, "
+     "or the size of the value if that is more: writes then resume automatically. Delete nothing in the data "
+     "directory. For the other causes, follow fairlead doctor."},
     {FL__CODE_TOO_BIG, "ERR", "too big",
      "Something in the command is larger than Fairlead allows. Nothing was done. The limits are: 64 KiB for "
      "a key or the name of a channel, 64 MiB for a value, 65 MiB and 1,048,576 arguments for one command, 64 "
@@ -126,13 +128,15 @@ static const struct fl_explanation explanations[] = {
      "cluster.",
      "Use the address that the message names. To end a drain: fairlead drain NAME --undo, or a restart of "
      "the node."},
-    {FL__CODE_UNCONFIRMED, "CLUSTERDOWN", "this node cannot confirm its users",
-     "The node cannot check with a majority that its users, permissions and level are current, and the "
-     "command depends on that. Nothing was done. Unless the command was about keys, the connection is "
+    {FL__CODE_UNCONFIRMED, "CLUSTERDOWN", "this node is behind, or cannot confirm its users",
+     "The node cannot check with a majority that its users, permissions and level are current. Each new "
+     "connection needs that check, even without passwords. Nothing was done. Unless the command was about keys, the connection is "
      "closed.",
-     "The node has no quorum, or is far behind its leader. If the reply names WRONGPASS, NOAUTH or NOPERM, the node's own data "
+     "The node has no quorum, or is behind its leader, for example because its disk is full. The reply names such a "
+     "fault. If the reply names WRONGPASS, NOAUTH or NOPERM, the node's own data "
      "does not allow the command.",
-     "Ask another node. On a node without a quorum, log in with the newest password that this node has received."},
+     "Ask another node. fairlead doctor gives the remedy for this one. "
+     "On a node without a quorum, log in with the newest password that this node has received."},
     {FL__CODE_FATAL_ENTRY, "CLUSTERDOWN", "this node has stopped at an entry of the log",
      "The node cannot apply the entry that the message names, and accepts no commands. Nothing was done.",
      "Its process crashed twice while it applied this entry, or memory ran out within it. Usually that "

@@ -23,6 +23,13 @@ static void assert_status(struct fl__exam *exam, const char *verdict, const char
     assert_string_equal(text, state_of_n3);
 }
 
+static void assert_omits(const char *text)
+{
+    const struct fl__finding *last = &findings.list[findings.count - 1];
+    for (unsigned k = 0; k < last->fact_count; k++)
+        assert_null(strcasestr(last->facts[k].text, text));
+}
+
 TEST(test_each_row_of_the_table_is_printed_with_its_remedy)
 {
     /* Other rules print these, from facts that this test does not make up. */
@@ -60,10 +67,11 @@ TEST(test_members_that_are_equally_slow_still_work)
 {
     struct fl__exam *exam = make_exam(3);
     for (unsigned k = 0; k < 3; k++)
-        report(exam, k, FL__FAULT(APPLIES_LATE))->applied = 4900;
+        report(exam, k, FL__FAULT(APPLIES_LATE) | FL__FAULT(NO_QUORUM))->applied = 4900;
     assert_status(exam, "degraded: entries are applied late; 3 of 3 up, tolerates 1 more", "100 to apply");
     ASSERT_FOUND(exam, 4003, 4003, 4003);
     assert_says("n1 is slow: it applies committed entries too late");
+    assert_omits("its disk lacks");
 }
 
 TEST(test_a_full_disk_is_one_finding_which_claims_nothing_about_reads)
@@ -74,8 +82,7 @@ TEST(test_a_full_disk_is_one_finding_which_claims_nothing_about_reads)
     assert_false(fl__view_is_catching_up(report(exam, 2, faults))); /* So `up` does not wait for it. */
     assert_status(exam, "degraded: 3 of 3 up, 1 with a full disk, tolerates 0 more", "disk full");
     ASSERT_FOUND(exam, 4018);
-    for (unsigned k = 0; k < findings.list[0].fact_count; k++)
-        assert_null(strcasestr(findings.list[0].facts[k].text, "read"));
+    assert_omits("read");
 }
 
 TEST(test_a_fault_of_a_newer_release_is_printed_in_the_words_of_the_node)
@@ -117,4 +124,57 @@ TEST(test_a_restored_node_that_probes_has_not_moved)
         (void)snprintf(view->waiting, sizeof view->waiting, "%s", is_older ? "" : "asks n2");
         ASSERT_FOUND(exam, is_older ? 4002 : 4052, is_older ? 4014 : 0);
     }
+}
+
+static struct fl__exam *fail_snapshot(uint64_t faults)
+{
+    struct fl__exam *exam = make_exam(3);
+    exam->survey.views[2].snapshot_failed = 40;
+    exam->survey.views[2].snapshot_lacks_space = true;
+    exam->survey.views[2].vitals.disk_free = 79 << 20;
+    report(exam, 2, faults);
+    return exam;
+}
+
+TEST(test_a_snapshot_that_found_no_space_is_explained_by_the_present_state_of_the_disk)
+{
+    struct fl__exam *exam = fail_snapshot(0);
+    assert_non_null(strstr(exam->survey.verdict, "a disk had no space"));
+    ASSERT_FOUND(exam, 4025, 4057);
+    assert_says("79 MiB are free");
+    assert_says("if there is space now, take a snapshot");
+
+    exam = fail_snapshot(FL__FAULT(NO_INODES));
+    ASSERT_FOUND(exam, 4018, 4057);
+
+    exam = fail_snapshot(FL__FAULT(DISK_FULL));
+    assert_status(exam, "degraded: 3 of 3 up, 1 with a full disk, tolerates 0 more", "disk full");
+    ASSERT_FOUND(exam, 4018, 4057);
+}
+
+TEST(test_a_single_node_is_not_compared_with_other_voters)
+{
+    struct fl__exam *exam = make_exam(1);
+    report(exam, 0, FL__FAULT(DISK_FULL));
+    ASSERT_FOUND(exam, 4014, 4018);
+    assert_omits("another voter");
+}
+
+TEST(test_a_stuck_callback_has_one_remedy)
+{
+    struct fl__exam *exam = make_exam(3);
+    report(exam, 2, FL__FAULT(CALLBACK_STUCK));
+    ASSERT_FOUND(exam, 4057);
+    assert_omits("keep its data directory");
+}
+
+TEST(test_the_skip_of_an_entry_that_may_have_been_applied_is_printed_with_force)
+{
+    struct fl__exam *exam = make_exam(3);
+    for (unsigned k = 0; k < 3; k++) {
+        exam->survey.views[k].fatal = 3;
+        report(exam, k, FL__FAULT(FATAL_ENTRY))->fatal_was_applied = true;
+    }
+    ASSERT_FOUND(exam, 4028);
+    assert_says("skip 3 --force");
 }

@@ -174,7 +174,7 @@ TEST(test_the_full_disk_of_a_quarantined_member_is_its_remedy)
     view->damaged = view->snapshot_lacks_space = true;
     assert_true(status_has(exam, "n3 has a full disk"));
     ASSERT_FOUND(exam, 4020, 4025);
-    assert_says("follow FL4025: the disk of n3 has no space");
+    assert_says("follow FL4025: the disk of n3 had no space");
 }
 
 TEST(test_a_lag_is_explained_by_the_disk_that_causes_it)

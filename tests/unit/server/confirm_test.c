@@ -1,4 +1,5 @@
 /* confirm_test.c - logins, rights and levels on a node that starts, lags or has no quorum. */
+#include "base/faults.h"
 #include "base/number.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/entry/command.h"
@@ -212,6 +213,17 @@ TEST(test_a_client_that_disconnects_before_its_call_starts_does_not_block)
         expect(other, "LLEN l", ":1\r\n");
         world_destroy(world);
     }
+}
+
+TEST(test_a_node_that_is_behind_names_its_full_disk)
+{
+    struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
+    world->node->status.faults = FL__FAULT(DISK_FULL) | FL__FAULT(LAGGING) | FL__FAULT(PASSED_OVER);
+    struct fl_io_stream *client = client_connect(world);
+    client_send(client, "GET a\r\n");
+    world_wait(world, 4200000);
+    assert_non_null(strstr(client_take(client), "with its leader: its disk is full; not read"));
+    world_destroy(world);
 }
 
 TEST(test_a_barrier_that_fails_confirms_nothing)

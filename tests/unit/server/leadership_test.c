@@ -1,5 +1,6 @@
 /* leadership_test.c - refusals name the cause that holds, and end with its code. The node is n1 of three. */
 #include "admin/state/errors.h"
+#include "base/faults.h"
 #include "server/state/availability.h"
 #include "support/places_world.h"
 #include "support/test.h"
@@ -74,10 +75,10 @@ TEST(test_only_the_full_disks_that_stop_a_write_are_named)
     } cases[] = {
         {1, 1, "the disk of n1 is full"},
         {1, 6, "the disks of n2, n3 are full"},
-        {1, 4, "the disk of n1 has no space for the write"},
+        {1, 4, "the disk of n1 or of a follower has no space for a write of this size"},
         {2, 1, "the disk of n1 is full"},
         {2, 2, "the disk of n2 is full"},
-        {2, 4, "the disk of n2 has no space for the write"},
+        {2, 4, "the disk of n2 or of a follower has no space for a write of this size"},
     };
     struct world *world = create_world();
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
@@ -88,5 +89,15 @@ TEST(test_only_the_full_disks_that_stop_a_write_are_named)
         fl__overview_full_disks(&world->node->status, text);
         assert_string_equal(text, cases[k].text);
     }
+    world_destroy(world);
+}
+
+TEST(test_the_view_names_the_full_disk_of_a_ready_node)
+{
+    struct world *world = create_world();
+    struct fl_io_stream *client = client_connect(world);
+    world->node->status.faults = FL__FAULT(DISK_FULL);
+    client_send(client, "FAIRLEAD VIEW\r\n");
+    assert_non_null(strstr(client_take(client), "\"fault\":\"its disk is full\""));
     world_destroy(world);
 }
