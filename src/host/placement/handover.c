@@ -100,7 +100,11 @@ static void await_successor(struct fl__handover *handover, struct fl_node *node)
 {
     if (handover->left_at == 0 || node->status.is_transferring)
         return;
-    const bool waits = !node->status.has_leader && node->now < fl__sync_time_stretch(node, handover->left_at);
+    /* The successor may need a slow voter that this node does not reach. So later attempts get more time. */
+    const bool repeats = handover->attempts > 1 && node->transport.state.health.reaches_fit_voter;
+    const fl_time_us until = fl__sync_time_stretch(node, handover->left_at) +
+                             (repeats ? node->options.election_timeout_us << handover->attempts : 0);
+    const bool waits = !node->status.has_leader && node->now < until;
     if (waits)
         fl_raft_yield(node->raft, node->now, false);
     else

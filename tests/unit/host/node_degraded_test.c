@@ -350,6 +350,25 @@ static bool lacks_space(const struct fl_node *node)
     return fl__peer_state_is_full(node) || node->transport.state.is_room_final;
 }
 
+/* The members form a ring. Only node 1 reaches a majority with space, and it needs the vote of node 2. */
+TEST(test_a_successor_gets_time_for_a_slow_voter_that_the_leader_does_not_reach)
+{
+    struct nodes nodes;
+    begin(&nodes, 4, 139);
+    set_link(&nodes, 0, 2, false);
+    set_link(&nodes, 1, 3, false);
+    nodes_run(&nodes, 10 * SECOND);
+    slow_down(&nodes, 4, 2 * SECOND);
+    fl__disk_set_capacity(nodes.hosts[3].disk, 0);
+    nodes.command_size = 32 << 10;
+    for (int k = 0; k < 100 && nodes_status(&nodes, 1).role != FL_LEADER; k++) {
+        (void)nodes_propose(&nodes, 0);
+        nodes_run(&nodes, SECOND);
+    }
+    assert_int_equal(nodes_status(&nodes, 1).role, FL_LEADER);
+    end(&nodes);
+}
+
 TEST(test_the_leadership_finds_a_fit_voter_that_the_full_leader_does_not_reach)
 {
     struct nodes nodes;
