@@ -146,13 +146,16 @@ TEST(test_a_state_with_another_term_is_refused_and_nothing_has_changed)
     begin(&nodes, 3, 4);
     write_some(&nodes, 10);
     uint32_t n = (nodes_await_leader(&nodes) + 1) % 3;
+    const struct nodes_place place = nodes.hosts[n].place;
+    write_some(&nodes, 1); /* Only a later write records in the log that the entry is committed. */
     close_all(&nodes);
+    put_back(&nodes.hosts[n], &place);
     nodes.hosts[n].place.term++;
     assert_int_equal(nodes_open(&nodes, n), FL_OK);
     assert_int_equal(nodes.hosts[n].resumed, FL_EDAMAGED);
     assert_int_equal(nodes.hosts[n].count, 0); /* Given up: all is applied again. */
     nodes_open_all(&nodes);
-    write_some(&nodes, 10);
+    write_some(&nodes, 9);
     assert_int_equal(nodes.hosts[n].count, 20);
     nodes_end(&nodes);
 }
