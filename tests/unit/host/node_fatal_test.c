@@ -312,7 +312,7 @@ TEST(test_an_abandoned_state_is_made_anew_without_a_restart)
             nodes_snapshot(&nodes);
         const fl_index index = nodes_status(&nodes, find_leader()).last + 1;
         propose_fatal(find_leader());
-        write_some(find_leader(), 3);
+        write_some(find_leader(), 2); /* A third would wait for room, and be refused after the stop. */
         run(10 * NODES_SECOND);
         assert_int_equal(nodes_status(&nodes, 1).fatal, index);
         assert_int_equal(ask(1, index, FL_SKIP_RETRY), FL_OK);
@@ -321,7 +321,7 @@ TEST(test_an_abandoned_state_is_made_anew_without_a_restart)
         skip_entry(index, FL_SKIP_EVERYWHERE);
         assert_false(has_said(0, "which it had applied"));
         expect_state(0);
-        assert_int_equal(nodes.hosts[0].count, 4);
+        assert_int_equal(nodes.hosts[0].count, 3);
         nodes_release(&nodes);
     }
 }
