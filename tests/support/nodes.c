@@ -84,6 +84,7 @@ static void on_apply(void *state, const struct fl_entry *entry, struct fl_reques
     const char *why = NULL;
     if (host->nodes->holds && host->nodes->holds(host, entry, &why)) {
         host->held = *entry;
+        host->held.coming = NULL; /* It is valid only during this call. */
         host->holds++;
         fl_node_hold(host->node, why);
         return;
