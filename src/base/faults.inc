@@ -49,6 +49,9 @@ FAULT(QUARANTINED, "quarantined", DAMAGED, UNUSABLE | FL__CAMPAIGN | FL__SEND_ST
 FAULT(LOG_DIFFERS, "log_differs", DAMAGED, UNUSABLE | FL__USE_LOG | FL__SEND_STATE,
       node->is_excluded,
       "its log has another history than the cluster's", "save its data, then replace the node")
+FAULT(STANDING_BY, "standing_by", BEHIND, UNUSABLE | FL__CAMPAIGN,
+      node->release.mode == FL__RELEASE_STANDS_BY,
+      "it stands by, because its build is not of the cluster's release", "start a majority of the voters with one build; fairlead doctor says what the switch waits for")
 FAULT(IN_DOUBT, "in_doubt", BEHIND, FL__SERVE | FL__SHOW_STATE,
       node->machine_report.is_in_doubt,
       "it computes other results than callers got", "start all members, so that a comparison of their states can decide")
@@ -98,6 +101,9 @@ FAULT(NO_QUORUM, "no_quorum", NO_QUORUM, FL__LEAD,
 FAULT(NO_LEADER, "no_leader", BEHIND, FL__SERVE,
       !node->status.has_leader,
       "it knows no leader", "start a majority of the voters, and check the network between them")
+FAULT(ON_TRIAL, "on_trial", LOADING, FL__SERVE | FL__TAKE_REQUESTS,
+      node->release.mode == FL__RELEASE_ON_TRIAL || node->release.mode == FL__RELEASE_UNADMITTED,
+      "its build is on trial, or is not admitted yet", "wait; it replays its log, and then needs a leader")
 FAULT(LAGGING, "lagging", BEHIND, FL__SERVE | FL__LEAD,
       node->health.receiving.is_late,
       "it gets committed entries too late", "check its disk, and its link to the leader")

@@ -40,6 +40,7 @@
 #include "host/on_disk/failed_sync.h"
 #include "host/on_disk/on_disk.h"
 #include "host/placement/placement.h"
+#include "host/release/release.h"
 #include "host/replication/apply.h"
 #include "host/replication/batch.h"
 #include "host/replication/crashes.h"
@@ -374,6 +375,7 @@ static void free_node(struct fl_node *node)
     free(node->transport.slots);
     free(node->transport.probes);
     free(node->replicas);
+    free(node->release.tasks);
     free(node->lifecycle->own_scratch);
     free(node->directory);
     free(node->lifecycle);
@@ -410,7 +412,7 @@ static bool has_work_in_flight(const struct fl_node *node)
     return !node->lifecycle->is_transport_closed || !node->lifecycle->is_wal_closed ||
            !node->lifecycle->is_vote_closed || fl__driver_has_timer(node) || node->wake_is_set ||
            fl__snapshot_schedule_is_busy(node) || fl__lease_record_is_busy(node) ||
-           fl__successor_record_is_busy(node) || fl__failed_sync_is_busy(node) ||
+           fl__release_is_busy(node) || fl__successor_record_is_busy(node) || fl__failed_sync_is_busy(node) ||
            fl__fingerprint_file_is_busy(node) || node->observer->hooks->is_busy(node->observer);
 }
 
@@ -538,7 +540,7 @@ static int open_all(struct fl_node *node, const struct fl_node_options *options,
         result = fl__node_identity_adopt(node, report);
     if (result == FL_OK)
         fl__crashes_open(node);
-    return result;
+    return result == FL_OK ? fl__release_open(node) : result;
 }
 
 int fl__node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_options *options,

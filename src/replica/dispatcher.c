@@ -5,6 +5,9 @@
 
 #include "host/node/faults.h"
 #include "host/node/leaving.h"
+#include "host/release/advice.h"
+#include "host/release/release.h"
+#include "host/release/trial.h"
 #include "host/replication/batch.h"
 #include "host/replication/fatal.h"
 #include "host/snapshot/early.h"
@@ -12,6 +15,7 @@
 #include "replica/delivery.h"
 #include "replica/supervisor.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define QUEUE_SIZE_DEFAULT ((uint64_t)256 << 20)
@@ -72,6 +76,30 @@ int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driv
         return fl__report(report, FL_EINVAL,
                           "struct fl_application needs both next_timer() and timer(), or neither");
     return save_empty_state(dispatcher, report);
+}
+
+static uint32_t hash_of(const char *text)
+{
+    return text && text[0] ? (uint32_t)(fl__snapshot_checksum(text, strlen(text)) % UINT32_MAX) + 1 : 0;
+}
+
+void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl_replica_options *options,
+                              struct fl_node_options *node)
+{
+    struct fl__build *build = &dispatcher->build;
+    const uint32_t name = hash_of(options->release), code = hash_of(options->build);
+    *build = (struct fl__build){.id = (uint64_t)name << 32 | code,
+                                .has_checksum =
+                                    dispatcher->application.checksum || dispatcher->application.is_canonical,
+                                .only_reports = options->trial_only_reports};
+    const int size = snprintf(build->label, sizeof build->label, "%.50s", name ? options->release : "");
+    for (char *at = build->label; *at; at++) /* The label goes into logs and terminals. */
+        *at = (char)(*at >= ' ' && *at <= '~' ? *at : '?');
+    if (code)
+        (void)snprintf(build->label + size, sizeof build->label - (size_t)size, "%s%08x", name ? " " : "",
+                       (unsigned)code);
+    dispatcher->trial = options->trial;
+    node->build = build;
 }
 
 int fl__dispatcher_call(struct fl__dispatcher *dispatcher, enum fl__call_kind kind, const void *data,
@@ -299,7 +327,8 @@ static void on_answer(void *state, struct fl_request *request, int outcome)
         fl__dispatcher_unlock_and_wake(dispatcher);
         return;
     }
-    if (outcome == FL_OK && dispatcher->node && dispatcher->node->machine_report.is_in_doubt)
+    if (outcome == FL_OK && dispatcher->node &&
+        (dispatcher->node->machine_report.is_in_doubt || dispatcher->node->release.mode != FL__RELEASE_RUNS))
         outcome = FL_EDAMAGED; /* The read is tried again. */
     fl__dispatcher_lock(dispatcher);
     struct fl__pack *read =
@@ -389,12 +418,21 @@ void fl__dispatcher_start(struct fl__dispatcher *dispatcher, struct fl_node *nod
 static void end_failed_batch(struct fl__dispatcher *dispatcher, struct fl_node *node,
                              const struct fl__batch_task *task)
 {
+    const struct fl__difference *difference = &task->difference;
+    if (node && node->release.mode == FL__RELEASE_ON_TRIAL && !node->fatal.must_reload &&
+        !task->lacks_state) {
+        fl__trial_fail(
+            node, difference->must_stop ? difference->index : task->batch->entries[task->applied_count].index,
+            difference->must_stop, difference->must_stop ? difference->summary : task->failure);
+        fl__release_follow(node);
+    }
+    const bool is_discarded = node && node->fatal.must_reload && node->release.is_limited;
     const bool is_first = node && node->fatal.halt.index == 0 && !node->fatal.must_reload;
     if (is_first && task->difference.must_stop)
         fl__mismatch_stop(node, &task->difference);
     else if (is_first && task->lacks_state)
         fl__fatal_stop(node, task->batch->entries[0].index, task->failure, "it tries again by itself");
-    if (task->difference.must_stop || task->lacks_state)
+    if (task->difference.must_stop || task->lacks_state || is_discarded)
         fl__batch_drop(task->batch);
     else
         fl__batch_abandon(task->batch, task->applied_count, task->failure);
@@ -418,6 +456,8 @@ static void end_batches(struct fl__dispatcher *dispatcher)
             fl__agreement_merge(&node->fatal.crashes->agreement, &task->agreement);
         if (node && (task->has_commands || task->has_new_process))
             fl__early_note_change(node, task->apply_us, task->has_new_process);
+        if (node && task->has_commands)
+            node->release.written = task->batch->entries[task->batch->count - 1].index;
         if (task->is_unreadable)
             fl_batch_fail(task->batch, "no replica of this version of the library wrote the entry");
         else if (task->failure[0])
@@ -448,13 +488,14 @@ static void publish_status(struct fl__dispatcher *dispatcher, const struct fl_no
                                      .term = node ? node->term : now->term,
                                      .is_leader = is_ready && node->role == FL_LEADER,
                                      .is_ready = is_ready,
-                                     .is_removed = dispatcher->outbox.is_removed};
+                                     .is_removed = dispatcher->outbox.is_removed,
+                                     .is_standing_by = node && fl__advice_awaits_rollout(dispatcher->node)};
     for (uint32_t k = 0; node && node->has_leader && !next.is_removed && k < node->peer_count; k++)
         if (node->peers[k].member.id == node->leader)
             memcpy(next.leader, node->peers[k].member.name, sizeof next.leader);
     if (node && next.term == now->term && next.is_leader == now->is_leader &&
         next.is_ready == now->is_ready && next.is_removed == now->is_removed &&
-        strcmp(next.leader, now->leader) == 0)
+        next.is_standing_by == now->is_standing_by && strcmp(next.leader, now->leader) == 0)
         return;
     *now = next;
     if (dispatcher->driver->announce)

@@ -10,6 +10,7 @@
 
 #include <fairlead/on_disk.h>
 
+#include "host/common/release_state.h"
 #include "host/common/report.h"
 #include "replica/direct.h"
 #include "replica/outbox.h"
@@ -80,6 +81,8 @@ struct fl__supervisor {
 struct fl__dispatcher {
     struct fl__actor_driver *driver;
     struct fl_application application;
+    struct fl__build build;
+    bool (*trial)(void *state, bool is_checkpoint, char *text, size_t size);
     struct fl__logger log;
     struct fl__buffer empty_state; /* What save() wrote at the start. Loading it resets the state. */
 
@@ -118,6 +121,9 @@ struct fl__dispatcher {
 FL_MUST_USE int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driver *driver,
                                     const struct fl_application *application, struct fl__logger log,
                                     uint64_t queue_size_max, struct fl_error_report *report);
+/* Takes the options for releases, and passes them on to the node's. */
+void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl_replica_options *options,
+                              struct fl_node_options *node);
 /* After fl__dispatcher_close(), once the applier and the saver have no work. On the engine's thread. */
 void fl__dispatcher_release(struct fl__dispatcher *dispatcher);
 

@@ -62,6 +62,7 @@ static int set_options(struct fl_replica *replica)
     node->phrase = find_phrase;
     node->log = log_line;
     node->log_context = replica;
+    fl__dispatcher_set_build(&replica->dispatcher, options, node);
     replica->member_options.list = options->members;
     if (!fl__replica_crash_file_read(&replica->crashes, node))
         return FL_ENOMEM;

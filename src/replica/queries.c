@@ -142,8 +142,9 @@ static bool is_visible(const struct fl__dispatcher *dispatcher, const struct fl_
          (fl__reads_is_ready(node) || node->applier.applied >= node->fatal.crashes->agreement.agreed));
     const int error = dispatcher->outbox.node_error;
     return (error == FL_OK || error == FL_EUNAVAILABLE) && fl__node_is_sure(node) && !dispatcher->loading &&
-           !status->is_asking && status->succession != FL_SUCCESSION_STOPPED && least != 0 &&
-           node->applier.applied >= least && is_checked;
+           node->release.mode != FL__RELEASE_ON_TRIAL && !status->is_asking &&
+           status->succession != FL_SUCCESSION_STOPPED && least != 0 && node->applier.applied >= least &&
+           is_checked;
 }
 
 bool fl__queries_take_status(struct fl__dispatcher *dispatcher, const struct fl_node_status *status)
@@ -157,7 +158,9 @@ bool fl__queries_take_status(struct fl__dispatcher *dispatcher, const struct fl_
         queries->least_applied = status->applied;
     take_clocks(dispatcher);
     queries->is_visible = is_visible(dispatcher, status);
-    const bool is_cut_off = fl__outbox_limit_waiting(outbox, fl__dispatcher_now(dispatcher) + patience_us);
+    const bool stands_by = dispatcher->node->release.mode == FL__RELEASE_STANDS_BY && !outbox->is_removed;
+    const bool is_cut_off = fl__outbox_limit_waiting(
+        outbox, stands_by ? UINT64_MAX : fl__dispatcher_now(dispatcher) + patience_us);
     return is_cut_off ||
            (queries->is_visible && !was_visible && (outbox->waiting.first || outbox->local.first));
 }

@@ -5,6 +5,7 @@
 #include "replica/threads.h"
 
 #include "base/cluster_id.h"
+#include "host/release/release.h"
 #include "io/engine.h"
 #include "replica/reopen.h"
 #include "replica/supervisor.h"
@@ -295,7 +296,10 @@ static void serve(struct fl_replica *replica, struct fl_node *node)
     set_phase(replica, FL__REPLICA_OPEN);
     fl__reopen_run_node(replica);
     record_last_results(replica);
-    replica->dispatcher.node = NULL;
+    replica->dispatcher.node = NULL; /* No further call is sent. */
+    for (const fl_time_us until = fl__replica_now() + FL__RELEASE_STOP_US;
+         !fl__release_stop(node) && fl__replica_now() < until;)
+        fl__reopen_pause(replica->io, 1000);
     fl_node_close(node, on_closed, &is_closed);
     run_until(replica->io, &is_closed, true);
     turn_within(replica, 0);

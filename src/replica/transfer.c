@@ -7,6 +7,7 @@
 
 #include "host/node/host.h"
 #include "host/node/level.h"
+#include "host/release/tasks.h"
 #include "host/snapshot/result_mismatch.h"
 #include "replica/delivery.h"
 #include "replica/supervisor.h"
@@ -18,6 +19,13 @@
 #define SHARED_SIZE_MAX ((size_t)4 << 20)
 #define BLOCK_SIZE ((size_t)64 << 10) /* The checksum of a canonical state depends on it. */
 
+/* What the node knows when it asks for a save. */
+struct save_order {
+    uint32_t level;
+    bool is_of_replay, is_of_checkpoint; /* The two states of a trial. */
+    uint64_t expected;                   /* The checksum with which that replay passes. */
+};
+
 struct fl__transfer {
     struct fl__applier_task task;
     struct fl__dispatcher *dispatcher;
@@ -26,6 +34,8 @@ struct fl__transfer {
     struct fl_output output;
     void *view;
     uint64_t checksum;
+    struct fl__trial_sample sample;
+    struct save_order order;
 
     /* Under the lock. */
     struct fl__buffer shared;
@@ -43,7 +53,7 @@ static void unlock_and_wake(const struct fl__dispatcher *dispatcher, enum fl__ac
 }
 
 static struct fl__transfer *begin(struct fl__dispatcher *dispatcher, struct fl__applier_task task,
-                                  uint32_t level)
+                                  struct save_order order)
 {
     struct fl__transfer *transfer = malloc(sizeof *transfer);
     if (!transfer)
@@ -51,7 +61,7 @@ static struct fl__transfer *begin(struct fl__dispatcher *dispatcher, struct fl__
     *transfer = (struct fl__transfer){
         .task = task, .dispatcher = dispatcher, .actor = FL__APPLIER, .references = 2, .result = FL_EBUSY};
     transfer->task.owner = transfer;
-    transfer->output.level = level;
+    transfer->order = order;
     fl__dispatcher_lock(dispatcher);
     fl__dispatcher_push(dispatcher, &transfer->task, false);
     unlock_and_wake(dispatcher, FL__APPLIER);
@@ -143,7 +153,7 @@ static void save_state(struct fl__transfer *transfer, void *state)
     const struct fl_application *application = &dispatcher->application;
     struct fl_output *output = &transfer->output;
     *output = (struct fl_output){
-        .size_max = BLOCK_SIZE, .flush = flush, .context = transfer, .level = output->level};
+        .size_max = BLOCK_SIZE, .flush = flush, .context = transfer, .level = transfer->order.level};
     fl__supervisor_enter(dispatcher, transfer->actor, FL__CALLBACK_SAVE);
     const bool is_saved = application->save(state, output);
     const bool is_taken = !output->bytes.failed && flush(transfer);
@@ -156,6 +166,11 @@ static void save_state(struct fl__transfer *transfer, void *state)
         transfer->checksum = application->checksum(state);
         fl__supervisor_enter(dispatcher, transfer->actor, FL__CALLBACK_NONE);
     }
+    const struct save_order *order = &transfer->order;
+    if (is_taken && is_saved && dispatcher->trial &&
+        (order->is_of_checkpoint || (order->is_of_replay && transfer->checksum != order->expected)))
+        transfer->sample.has_no_verdict = !dispatcher->trial(
+            state, order->is_of_checkpoint, transfer->sample.text, sizeof transfer->sample.text - 1);
     set_result(transfer, !is_taken ? FL_ENOMEM : is_saved ? FL_OK : FL_ECANCELED);
 }
 
@@ -186,6 +201,17 @@ bool fl__transfer_save_view(struct fl__dispatcher *dispatcher)
     return true;
 }
 
+/* A trial ends at its checkpoint, and the log has the digests of the last results only after that entry. */
+static uint64_t hash_open_results(const struct fl__sessions *sessions)
+{
+    uint64_t hash = 0;
+    for (const struct fl__session *session = sessions->list; session < sessions->list + sessions->count;
+         session++)
+        for (uint64_t number = session->floor; number < session->next; number++)
+            hash = hash * 0x9e3779b97f4a7c15u + session->records[number % FL__PACK_WINDOW].outcome.digest;
+    return hash;
+}
+
 static void run_save(struct fl__dispatcher *dispatcher, void *owner)
 {
     const struct fl_application *application = &dispatcher->application;
@@ -198,6 +224,8 @@ static void run_save(struct fl__dispatcher *dispatcher, void *owner)
         return;
     }
     fl__sessions_save(&dispatcher->sessions, &table);
+    if (application->stops_if_results_differ)
+        transfer->sample.results = hash_open_results(&dispatcher->sessions);
     if (!table.failed && application->take_view) {
         fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_TAKE_VIEW);
         transfer->view = application->take_view(application->state);
@@ -227,8 +255,15 @@ static void run_save(struct fl__dispatcher *dispatcher, void *owner)
 static void *on_take(void *state)
 {
     struct fl__dispatcher *dispatcher = state;
-    return begin(dispatcher, (struct fl__applier_task){.is_ready = has_no_view, .run = run_save},
-                 fl__level_at(dispatcher->opened, dispatcher->opened->applier.applied));
+    const struct fl_node *node = dispatcher->opened;
+    struct save_order order = {.level = fl__level_at(node, node->applier.applied)};
+    if (node->release.mode == FL__RELEASE_ON_TRIAL) {
+        const struct fl__trial *trial = &node->release.tasks->trial;
+        order.is_of_replay = trial->step == FL__TRIAL_REPLAYS;
+        order.is_of_checkpoint = trial->step == FL__TRIAL_LOADS;
+        order.expected = trial->reference.checksum;
+    }
+    return begin(dispatcher, (struct fl__applier_task){.is_ready = has_no_view, .run = run_save}, order);
 }
 
 static int64_t on_read(void *state, void *picture, void *out, size_t size)
@@ -264,7 +299,14 @@ static uint64_t on_checksum(void *state, void *picture, uint64_t *version)
     const struct fl_application *application = &dispatcher->application;
     *version = has_checksum(application) ? (uint64_t)application->checksum_format << 32 | application->version
                                          : dispatcher->self | (uint64_t)1 << 63;
-    return ((const struct fl__transfer *)picture)->checksum;
+    struct fl__transfer *transfer = picture;
+    struct fl__release_state *release = &dispatcher->opened->release;
+    transfer->sample.is_taken = true;
+    transfer->sample.checksum = transfer->checksum;
+    release->results = transfer->sample.results;
+    if (release->mode == FL__RELEASE_ON_TRIAL)
+        release->tasks->trial.sample = transfer->sample;
+    return transfer->checksum;
 }
 
 static void on_release(void *state, void *picture)
@@ -374,7 +416,8 @@ static int reset(struct fl__dispatcher *dispatcher)
     if (dispatcher->node)
         fl__mismatch_forget(dispatcher->node);
     struct fl__transfer *transfer =
-        begin(dispatcher, (struct fl__applier_task){.is_ready = has_no_view, .run = run_reset}, 0);
+        begin(dispatcher, (struct fl__applier_task){.is_ready = has_no_view, .run = run_reset},
+              (struct save_order){0});
     if (transfer)
         leave(transfer, true);
     return transfer ? FL_OK : FL_ENOMEM;
@@ -390,7 +433,8 @@ static int on_load(void *state, const void *data, size_t size)
         return reset(dispatcher);
     if (!dispatcher->loading)
         dispatcher->loading =
-            begin(dispatcher, (struct fl__applier_task){.is_ready = may_load, .run = run_load}, 0);
+            begin(dispatcher, (struct fl__applier_task){.is_ready = may_load, .run = run_load},
+                  (struct save_order){0});
     struct fl__transfer *transfer = dispatcher->loading;
     if (!transfer)
         return FL_ENOMEM;

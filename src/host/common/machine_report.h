@@ -45,6 +45,16 @@ struct fl__machine_report {
     bool is_in_doubt;   /* The member serves nothing, and keeps no snapshot, until a comparison decides. */
     bool has_stopped;   /* The node's halt is at `differs`, and has that cause. */
     fl_index overruled; /* A caller got a result for this entry that a majority did not compute; 0: none. */
+
+    /* See release/release.h. The texts may be empty. */
+    char build[64];
+    char verdict[12]; /* on_trial, none, unchanged, passed, changed or differs. */
+    char verdict_detail
+        [FL__PROBLEM_TEXT_SIZE]; /* What differs, why there is no verdict, or why it stands by. */
+    char awaits[448];            /* Sentences that say what ends its wait. */
+    fl_index checkpoint;         /* 0: it has none that is newer than its snapshots. */
+    fl_index cut_at; /* The first write that no checkpoint has, if a switch needs an operator; else 0. */
+    bool is_cut_accepted;
 };
 
 #endif

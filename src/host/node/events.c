@@ -572,7 +572,8 @@ static void tell_members(struct fl_node *node)
     const fl_index index = node->roster.index;
     const fl_index told = node->events->teller.members;
     node->events->teller.members = index;
-    if (told == index || only_counts_attempts(node, told))
+    const bool only_changes_builds = node->previous.index == told && node->roster.release.index == index;
+    if (told == index || only_counts_attempts(node, told) || only_changes_builds)
         return;
     list_members(&node->roster, list, sizeof list);
     fl__tell(node, FL_LOG_INFO, &(struct fl_node_event){.kind = FL_NODE_MEMBERS, .index = index},

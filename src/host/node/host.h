@@ -18,6 +18,7 @@
 #include "host/common/health_state.h"
 #include "host/common/machine_report.h"
 #include "host/common/observer.h"
+#include "host/common/release_state.h"
 #include "host/common/report.h"
 #include "host/net/peer.h"
 #include "host/net/transport.h"
@@ -155,6 +156,7 @@ struct fl_node {
     struct fl__sync_time sync_time;
     struct fl__node_health health;
     struct fl__snapshot_state snapshots;
+    struct fl__release_state release;
     uint64_t committed_count, refused_count, unknown_count; /* Requests, by their outcome. */
     fl_time_us leaving_since; /* When its configuration first marked it for removal; 0: not marked. */
     struct fl_io_op wake;

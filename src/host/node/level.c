@@ -22,6 +22,7 @@
  *        scripts may read streams with BLOCK, and mark tables as JSON arrays
  *    16  the log has digests of a replica's results, and markers for comparisons and early snapshots;
  *        a member without a session keeps the lowest version from rising
+ *    17  a configuration says which builds of a replica's program may run which writes
  *
  * A level's formats and semantics apply only to entries after the configuration that began it. Each member
  * announces in its handshake the highest level that it supports. A leader appends a configuration with a
@@ -173,6 +174,9 @@ int fl__level_append(struct fl_node *node, struct fl__roster *next, uint32_t lev
     if (result != FL_OK)
         return result;
     fl__roster_raise(next, level, next->index);
+    for (uint32_t k = 0; k < node->roster.count; k++)
+        if (!fl__roster_find(next, node->roster.members[k].id))
+            next->release.left = next->index;
     const struct fl__entry model = {
         .index = next->index,
         .term = term,

@@ -121,6 +121,13 @@ struct fl__replica {
     fl_time_us moved_at;     /* address_change.c: when its address was checked last; 0: never. */
     bool request_is_granted; /* request.c: this leader has appended a marker since it asked for a snapshot. */
     struct fl__comparison comparison; /* compare.c */
+
+    /* From its last report on its build: release/reports.h. */
+    uint64_t build;
+    struct fl__peer_standby {
+        bool is_set;
+        fl_index reached; /* It has never applied a later entry. */
+    } standby;
 };
 
 #endif

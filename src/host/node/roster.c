@@ -14,6 +14,7 @@
  *     -  1  from format 2 on: the level in force behind this entry, then for each above the first, upwards:
  *        8  the index of the entry behind which it began
  *     -  8  from format 3 on: the lineage, which is not 0
+ *     -  -  from level 17 on: the builds of the program (common/release_record.c)
  *     -  1  count of members, then for each:
  *        8  id
  *        1  kind: enum fl_member_kind; up to format 2 only voters and learners
@@ -92,6 +93,8 @@ int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out)
         fl__buffer_number(out, roster->began[k], 8);
     if (format >= FORMAT_CHANGES)
         fl__buffer_number(out, roster->lineage, 8);
+    if (roster->level >= FL__LEVEL_RELEASES)
+        fl__release_record_put(&roster->release, out);
     fl__buffer_number(out, roster->count, 1);
     for (uint32_t k = 0; k < roster->count; k++) {
         const struct fl_node_member *member = &roster->members[k];
@@ -229,6 +232,8 @@ int fl__roster_decode(const void *data, size_t size, fl_index index, struct fl__
     int result = get_levels(&cursor, out, &format);
     if (result != FL_OK)
         return result;
+    if (out->level >= FL__LEVEL_RELEASES && !fl__release_record_get(&cursor, &out->release))
+        return FL_EMESSAGE;
     out->count = (uint32_t)fl__cursor_number(&cursor, 1);
     if (out->count == 0 || out->count > FL_MEMBERS_MAX)
         return FL_EMESSAGE;

@@ -9,6 +9,7 @@
 #include <fairlead/backup.h>
 
 #include "host/common/limits.h"
+#include "host/common/release_record.h"
 #include "host/node/placement_record.h"
 
 struct fl__buffer;
@@ -31,7 +32,8 @@ struct fl__roster {
      * Zeros: there was none, or only with a version before level 7. */
     uint64_t restored_us;
     struct fl_ancestor first, parent;
-    struct fl_ancestry ancestry; /* Empty unless restored_us is set. */
+    struct fl_ancestry ancestry;       /* Empty unless restored_us is set. */
+    struct fl__release_record release; /* A restore drops it, and a recovery keeps it. */
     uint32_t skip_count;
     uint32_t count;
     enum fl_member_kind kinds[FL_MEMBERS_MAX];

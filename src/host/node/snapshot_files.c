@@ -241,7 +241,7 @@ static void learn(struct fl_node *node, const struct fl__snapshot_head *head, co
 bool fl__snapshot_files_awaits_file(const struct fl_node *node)
 {
     return node->snapshots.reload_at != 0 || node->snapshots.resync.step == FL__RESYNC_PAUSED ||
-           node->fatal.copies_from != 0;
+           node->fatal.copies_from != 0 || node->release.is_fetching;
 }
 
 void fl__snapshot_files_install(struct fl_node *node, const struct fl__snapshot_id *snapshot,

@@ -37,9 +37,9 @@ static int64_t read_at(const struct fl__backup *backup, void *out, size_t size, 
 
 /* Reads the head of `size` bytes at `at`. FL_EDAMAGED: it is not an intact one of the two copies at the
  * end. */
-static int read_head(struct fl__backup *backup, uint64_t at, uint64_t size)
+static int read_head(struct fl__backup *backup, uint64_t at, uint64_t size, uint64_t extension)
 {
-    uint64_t left = backup->size - at, block = (size + STEP - 1) / STEP * STEP;
+    uint64_t left = backup->size - at, block = (size + STEP - 1) / STEP * STEP + extension;
     if (size < AHEAD_SIZE || (left != block && left != 2 * block) || size > SIZE_MAX / 4)
         return FL_EDAMAGED;
     uint8_t *bytes = malloc((size_t)block);
@@ -69,8 +69,11 @@ static int find_head(struct fl__backup *backup)
         uint8_t ahead[AHEAD_SIZE];
         uint64_t at = backup->size - back;
         int64_t read = read_at(backup, ahead, sizeof ahead, at);
-        if (read == sizeof ahead && fl__snapshot_is_head(ahead))
-            result = read_head(backup, at, fl__load64(ahead + 16));
+        if (read != sizeof ahead || !fl__snapshot_is_head(ahead))
+            continue;
+        result = read_head(backup, at, fl__load64(ahead + 16), 0);
+        if (result == FL_EDAMAGED) /* A stamp may have extended the padding. */
+            result = read_head(backup, at, fl__load64(ahead + 16), STEP);
     }
     return result;
 }

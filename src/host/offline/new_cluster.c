@@ -57,6 +57,14 @@ void fl__new_cluster_place(struct fl__roster *roster, fl_index index)
                 (struct fl__skip){skip.index, skip.decided < index ? skip.decided : index};
     }
     roster->skip_count = kept;
+    struct fl__release_record *release = &roster->release;
+    fl_index *const entries[] = {&release->index, &release->opened, &release->base, &release->closed};
+    for (size_t k = 0; k < sizeof entries / sizeof *entries; k++)
+        *entries[k] = *entries[k] < index ? *entries[k] : index;
+    for (uint32_t k = 0; k < release->count; k++)
+        if (release->builds[k].until != UINT64_MAX && release->builds[k].until > index)
+            release->builds[k].until = index;
+    release->left = index;
     /* A cluster at the first level stays there: its state machine may lack snapshots, which higher levels
      * need. */
     if (roster->level > FL__LEVEL_FIRST)

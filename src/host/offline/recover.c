@@ -101,6 +101,15 @@ static int check_snapshots(struct recovering *recovering, const struct fl__wal_r
         recovering->directory);
 }
 
+/* A member may have stopped before it fetched the state of a switch. No build can then run its whole log, so
+ * the release counts as closed, and an operator must accept the cut. */
+static void check_release(struct fl__release_record *record, const struct fl__wal_recovered *found)
+{
+    if (fl__release_record_voids(record, found->snapshots[0].index) &&
+        fl__release_record_voids(record, found->snapshots[1].index))
+        *record = (struct fl__release_record){.index = UINT64_MAX, .closed = UINT64_MAX, .count = 1};
+}
+
 static int load_identity(struct recovering *recovering)
 {
     int result =
@@ -142,6 +151,8 @@ static int examine(struct recovering *recovering)
         result = look(recovering, &files);
     if (result == FL_OK)
         result = check_snapshots(recovering, &files.found);
+    if (result == FL_OK)
+        check_release(&recovering->roster.release, &files.found);
     fl__log_files_close(&files);
     return result;
 }

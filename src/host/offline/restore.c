@@ -269,6 +269,7 @@ static int inherit_from_backup(struct restoring *restoring)
     if (result != FL_OK)
         return refuse(restoring, result, "the level of the backup is not known");
     fl__new_cluster_inherit(restoring->io, &restoring->roster, head->cluster_id, head->index);
+    restoring->roster.release = (struct fl__release_record){0};
     restoring->io->vtable->random(restoring->io, identity->cluster_id, sizeof identity->cluster_id);
     return FL_OK;
 }

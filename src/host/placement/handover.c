@@ -121,15 +121,15 @@ static bool is_full_alone(struct fl__handover *handover, const struct fl_node *n
 }
 
 /* A node yields if a fault forbids it to campaign, and if its disk is full while a majority has space. If all
- * have stopped at a fatal entry, one of them must lead. */
+ * have stopped at a fatal entry or stand by, one of them must lead. */
 static void maybe_yield(struct fl__handover *handover, struct fl_node *node, bool is_due)
 {
     /* A node with space only has to follow the others' space, and once in a heartbeat is enough for that. */
     const bool checks_space = is_due || node->transport.state.is_full || handover->yields;
     bool yields = checks_space && is_full_alone(handover, node);
     node->health.cannot_read_log = fl__sender_is_stuck(node) || fl__repair_is_stuck(node);
-    if (node->fatal.halt.index != 0)
-        yields = fl__fatal_has_better_leader(node);
+    if (node->fatal.halt.index != 0 || node->release.mode == FL__RELEASE_STANDS_BY)
+        yields = node->release.record.closed == 0 && fl__fatal_has_better_leader(node);
     else if (!fl__node_may(node, FL__CAMPAIGN))
         yields = handover->yields || fl__health_reach(node) > 1;
     if (yields == handover->yields)

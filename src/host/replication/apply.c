@@ -80,6 +80,8 @@ void fl__apply_restart(struct fl_node *node, fl_index applied, uint64_t time_us)
     applier->time_us = time_us;
     applier->resumed = 0;
     applier->mark = 0;
+    node->release.loaded = applied;
+    node->release.written = node->release.blocked = 0;
     fl__fatal_loaded(node);
 }
 

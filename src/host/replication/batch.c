@@ -8,6 +8,7 @@
  * between the two. A batch holds references to its entries, so it can outlive the node. */
 #include "host/replication/batch.h"
 
+#include "base/pack_format.h"
 #include "host/common/thread_check.h"
 #include "host/node/host.h"
 #include "host/node/internal_entries.h"
@@ -88,6 +89,22 @@ static bool may_begin(const struct fl_node *node)
            node->now >= applier->paused_until && (applier->batch_count == 0 || may_overlap(node));
 }
 
+/* Any build of a replica's program may pass the entries that do not call it. */
+static bool is_beyond_release(struct fl__release_state *release, const struct fl__entry *entry)
+{
+    struct fl__pack_head head;
+    size_t size;
+    if (entry->index > release->entry_limit)
+        return true;
+    const uint8_t *data = fl__entry_data(entry, &size);
+    if (entry->index <= release->write_limit || entry->kind != FL_ENTRY_COMMAND ||
+        (fl__pack_get_head(data, size, &head) && head.kind != FL__PACK_COMMANDS &&
+         head.kind != FL__PACK_TIMER))
+        return false;
+    release->blocked = entry->index;
+    return true;
+}
+
 /* How many entries from `first` on are at hand, and may go into one batch. */
 static uint32_t count_entries(struct fl_node *node, fl_index first)
 {
@@ -98,7 +115,8 @@ static uint32_t count_entries(struct fl_node *node, fl_index first)
     uint32_t count = 0;
     while (count < most && size < limits->turn_size && first + count <= last) {
         const struct fl__entry *entry = fl__apply_find(node, first + count, count == 0);
-        if (!entry || fl__fatal_admit(node, entry) == FL__ADMIT_NOT)
+        if (!entry || (node->release.is_limited && is_beyond_release(&node->release, entry)) ||
+            fl__fatal_admit(node, entry) == FL__ADMIT_NOT)
             break;
         count++;
         size += entry->size;
@@ -300,7 +318,9 @@ struct fl_node *fl__batch_node(const struct fl_batch *shown)
 fl_index fl__batch_last_void(const struct fl_batch *shown)
 {
     const struct fl_node *node = ((const struct fl__open_batch *)shown)->node;
-    for (uint32_t k = node->roster.skip_count > 0 ? shown->count : 0; k-- > 0;)
+    const bool may_be_void =
+        node->roster.skip_count > 0 || shown->entries[0].index < node->release.record.opened;
+    for (uint32_t k = may_be_void ? shown->count : 0; k-- > 0;)
         if (fl__fatal_is_void(node, shown->entries[k].index))
             return shown->entries[k].index;
     return 0;

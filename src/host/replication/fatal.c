@@ -120,7 +120,8 @@ bool fl__fatal_has_better_leader(const struct fl_node *node)
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
         if (slot->used && slot->is_up && slot->state.takes_part && slot->state.halt.index == 0 &&
-            !slot->state.awaits_repair && fl__roster_is_voter(&node->roster, slot->member.id))
+            !slot->state.awaits_repair && !slot->replica->standby.is_set &&
+            fl__roster_is_voter(&node->roster, slot->member.id))
             return true;
     }
     return false;
@@ -140,7 +141,7 @@ bool fl__fatal_is_void(const struct fl_node *node, fl_index index)
         if (skip->decided <= node->applier.commit && covers(skip, index))
             return true;
     }
-    return false;
+    return fl__release_record_voids(&node->release.record, index);
 }
 
 /* Once for each skip, also across restarts. */

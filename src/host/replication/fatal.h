@@ -17,7 +17,7 @@ enum fl__entry_admission {
     FL__ADMIT_NOT,  /* Not now. */
 };
 enum fl__entry_admission fl__fatal_admit(struct fl_node *node, const struct fl__entry *entry);
-/* Whether a state after this entry may hold a skipped one, by the skips that are committed. */
+/* Whether a state after this entry may hold one whose skip is committed, or is of an earlier release. */
 bool fl__fatal_is_void(const struct fl_node *node, fl_index index);
 /* Stops the node before this entry, which is the next to be applied. */
 void fl__fatal_halt(struct fl_node *node, const struct fl__entry *entry, bool is_skipped, const char *why);

@@ -482,6 +482,16 @@ static void add_to_batch(struct batch *batch, struct fl__entry *entry)
     batch->size += entry->size;
 }
 
+/* The next release of a replica's program may not know the commands of the last one. */
+static bool is_barred(struct fl_node *node, fl_id origin)
+{
+    if (node->roster.release.count == 0 || !node->options.build)
+        return false;
+    const struct fl__slot *slot = fl__transport_slot(&node->transport, origin);
+    return !fl__release_record_takes(&node->roster.release,
+                                     slot ? slot->replica->build : node->options.build->id);
+}
+
 /* Takes what was forwarded into the batch, the oldest first. */
 static void gather_incoming(struct fl_node *node)
 {
@@ -489,7 +499,7 @@ static void gather_incoming(struct fl_node *node)
     struct batch *batch = &commands->batch;
     while (commands->incoming_count > 0 && !is_complete(batch)) {
         struct fl__entry *entry = commands->incoming[commands->incoming_first];
-        int room = room_for(node, batch, entry->size);
+        int room = is_barred(node, entry->origin) ? FL_EUNAVAILABLE : room_for(node, batch, entry->size);
         if (room == FL_EFULL)
             break;
         (void)pop_incoming(commands);
@@ -515,7 +525,8 @@ static uint32_t gather_own(struct fl_node *node)
     struct fl_request *request = commands->unhanded, *next;
     for (; request && !is_complete(batch); request = next) {
         next = request->next;
-        int room = room_for(node, batch, FL__ENVELOPE_SIZE + request->size);
+        int room = is_barred(node, model.origin) ? FL_EUNAVAILABLE
+                                                 : room_for(node, batch, FL__ENVELOPE_SIZE + request->size);
         commands->own_waits = room == FL_EFULL && count == 0;
         if (room == FL_EFULL)
             break;

@@ -16,7 +16,7 @@
 #define SAVED_PER_US 20 /* Bytes. */
 
 /* Until it has saved once, a process must assume that all of its log is in the state. */
-static fl_time_us estimate_save(const struct fl_node *node)
+fl_time_us fl__early_estimate_save(const struct fl_node *node)
 {
     const struct fl__snapshot_state *snapshots = &node->snapshots;
     return snapshots->early.save_us != 0
@@ -92,7 +92,7 @@ uint32_t fl__early_find_due_marker(const struct fl_node *node)
         node->applier.applied < early->appended || node->snapshots.is_saving ||
         fl__node_level(node) < FL__LEVEL_RESULTS)
         return 0;
-    const fl_time_us save_us = estimate_save(node);
+    const fl_time_us save_us = fl__early_estimate_save(node);
     const fl_time_us paused_us =
         node->now - (early->marked_at != 0 ? early->marked_at : fl__level_opened_at(node));
     if (is_slow && early->apply_us / SNAPSHOT_SHARE >= save_us)

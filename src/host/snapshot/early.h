@@ -27,6 +27,7 @@ bool fl__early_is_comparison_wanted(const struct fl_node *node);     /* As a lea
 void fl__early_note_appended(struct fl_node *node, bool was_wanted); /* The leader has appended a marker. */
 /* As a leader: the enum fl__internal_entry_kind of the marker that is due; 0: none is. */
 uint32_t fl__early_find_due_marker(const struct fl_node *node);
-void fl__early_maybe_save_again(struct fl_node *node); /* Once a turn. */
+fl_time_us fl__early_estimate_save(const struct fl_node *node); /* How long the next save will take. */
+void fl__early_maybe_save_again(struct fl_node *node);          /* Once a turn. */
 
 #endif

@@ -48,7 +48,7 @@ struct fl__loading {
     uint64_t file_size;
     uint8_t *head_bytes, *chunk, *ahead; /* The next chunk is read while the machine takes one. */
     size_t head_size, chunk_size;
-    bool is_second_head;
+    bool is_second_head, is_checkpoint;
     struct fl__snapshot_head head;
     bool has_begun; /* The state machine has been reset. */
     uint64_t at;    /* The offset in the state at which `chunk` ends. */
@@ -109,11 +109,12 @@ static void close_file(struct fl_node *node)
 
 /* ---------------------------------------------------------------------------------------------- which one */
 
-/* The last entry that is compacted, or replaced by an installed snapshot. */
+/* The last entry that is compacted, replaced by an installed snapshot, or of an earlier release. */
 static fl_index last_gone(const struct fl_node *node)
 {
     fl_index compacted = fl__wal_compacted(node->wal), installed = node->snapshots.installed.index;
-    return compacted > installed ? compacted : installed;
+    const fl_index gone = compacted > installed ? compacted : installed;
+    return gone > node->release.record.base ? gone : node->release.record.base;
 }
 
 /* Whether only a snapshot can give the state machine a valid state. After a start without a readable
@@ -136,6 +137,20 @@ static void drop_void(struct fl_node *node)
     candidates[1].index = 0;
 }
 
+/* A trial begins with the older snapshot or the empty state, and a standby with its checkpoint. */
+static void prefer_choice(struct fl_node *node)
+{
+    struct fl__snapshot_id *candidates = node->snapshot_tasks->loading->candidates;
+    const struct fl__snapshot_id *choice = &node->release.choice;
+    const bool is_outdated =
+        node->release.mode != FL__RELEASE_ON_TRIAL && choice->index < candidates[0].index;
+    if (!node->release.has_choice || choice->index == candidates[0].index || is_outdated ||
+        choice->index < last_gone(node) || fl__fatal_is_void(node, choice->index))
+        return;
+    candidates[1] = candidates[0];
+    candidates[0] = *choice;
+}
+
 static void choose(struct fl_node *node)
 {
     struct fl__loading *loading = node->snapshot_tasks->loading;
@@ -150,6 +165,7 @@ static void choose(struct fl_node *node)
         loading->candidates[1].index = 0;
     }
     drop_void(node);
+    prefer_choice(node);
     node->snapshots.must_load =
         is_retry || lacks_entries(node) || (is_start && loading->candidates[0].index > 0);
     if (node->snapshots.must_load && !node->snapshots.is_given)
@@ -261,7 +277,12 @@ static void open_next(struct fl_node *node)
         node->snapshots.must_load = false;
         return;
     }
-    fl__snapshot_path(node->directory, loading->id.index, false, path, sizeof path);
+    loading->is_checkpoint = loading->id.index > fl__snapshot_files_newest(node).index &&
+                             loading->id.index != node->snapshots.installed.index;
+    if (loading->is_checkpoint)
+        fl__checkpoint_path(node->directory, false, path);
+    else
+        fl__snapshot_path(node->directory, loading->id.index, false, path, sizeof path);
     loading->began_at = node->now;
     loading->at = loading->left = 0;
     loading->piece_size = PIECE_SIZE_MIN;
@@ -278,6 +299,15 @@ static void reject(struct fl_node *node, int error)
     /* load() gets only checked bytes, so its errors say nothing about the disk. */
     const bool is_damage =
         !loading->is_refused && (error == FL_EDAMAGED || error == FL_EIO || error == FL_ENOENT);
+    if (loading->is_refused && index > node->release.refused)
+        node->release.refused = index;
+    if (loading->is_checkpoint) {
+        fl__say(&node->log, FL_LOG_WARN, "cannot use its checkpoint: %s",
+                loading->is_refused ? loading->cause : fl_error_text(error));
+        node->release.checkpoint.id.index *= !is_damage;
+        close_file(node);
+        return;
+    }
     if (is_damage && index > loading->damaged)
         loading->damaged = index;
     if ((is_damage || loading->is_refused) && index > node->snapshots.unusable)
@@ -379,6 +409,10 @@ static void finish(struct fl_node *node)
     node->snapshots.must_load = node->snapshots.repair.started_without = false;
     node->snapshots.reload_at = 0;
     node->snapshots.resync = (struct fl__resync){0};
+    if (head->index >= node->release.refused)
+        node->release.refused = 0;
+    if (head->index == node->snapshots.quarantine.received)
+        node->release.since = head->index;
     fl__quarantine_loaded(node, head->index);
     close_file(node);
 }
@@ -506,6 +540,10 @@ void fl__load_look(struct fl_node *node)
     if (loading->step == READY && last_gone(node) > loading->id.index) {
         close_file(node); /* The log now begins after a newer snapshot. */
         choose(node);
+        return;
+    }
+    if (loading->step == IDLE && node->release.holds_load) {
+        loading->is_waiting = node->snapshots.must_load = node->snapshots.must_load || !loading->is_known;
         return;
     }
     if (loading->step == IDLE && !node->snapshots.must_load && (!loading->is_known || lacks_entries(node)))

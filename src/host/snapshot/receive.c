@@ -277,7 +277,7 @@ int fl__snapshot_receive_offered(struct fl_node *node, struct fl__slot *slot, co
     struct fl__offer offer;
     if (fl__snapshot_frame_get_offer(frame, &offer) != FL_OK)
         return FL_EMESSAGE;
-    if (!node->raft || receiver->step != IDLE || !node->snapshots.is_given ||
+    if (!node->raft || receiver->step != IDLE || !node->snapshots.is_given || node->release.holds_offers ||
         fl__snapshot_receive_is_paused(node) || !is_needed(node, offer.snapshot.index))
         return FL_OK;
     /* The leader goes on offering until the last snapshot is recorded here, and acknowledged. */

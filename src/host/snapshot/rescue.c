@@ -82,6 +82,7 @@ static int begin(struct fl_node *node)
 {
     struct fl__applier *applier = &node->applier;
     if (!node->raft || !node->snapshots.configuration || node->snapshots.must_load || node->fatal.is_ruined ||
+        node->release.mode == FL__RELEASE_ON_TRIAL || node->release.mode == FL__RELEASE_STANDS_BY ||
         applier->resumed != 0 || fl_raft_term_at(node->raft, applier->applied) == 0)
         return FL_EUNAVAILABLE;
     /* Under load some batch is always open, unless the next one waits for the caller's next try. */

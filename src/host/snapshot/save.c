@@ -49,6 +49,8 @@ struct fl__saver {
     uint8_t *chunk;
     size_t filled;
     bool is_whole, is_given_up, is_comparison;
+    bool is_local; /* A checkpoint, or the comparison of a trial. */
+    struct fl__stamp stamp;
     fl_index differs;      /* The last entry whose results had differed here when the view was taken. */
     struct fl__buffer end; /* The padded head, to be written twice. */
     uint64_t log_before;   /* fl__wal_written() when the save began. */
@@ -69,6 +71,15 @@ static struct fl_io_op *begin_step(struct fl_node *node, enum step step)
     saver->step = step;
     saver->op = (struct fl_io_op){.done = on_step, .owner = node};
     return &saver->op;
+}
+
+static void make_path(const struct fl_node *node, bool is_part, char out[FL__PATH_MAX])
+{
+    const struct fl__saver *saver = node->snapshot_tasks->saver;
+    if (saver->is_local)
+        fl__checkpoint_path(node->directory, is_part, out);
+    else
+        fl__snapshot_path(node->directory, saver->head.index, is_part, out, FL__PATH_MAX);
 }
 
 static void release_view(struct fl_node *node)
@@ -119,6 +130,15 @@ static void give_up(struct fl_node *node, int error)
 {
     struct fl__saver *saver = node->snapshot_tasks->saver;
     const char *problem = node->machine_report.problem;
+    saver->is_given_up = true;
+    if (saver->is_local) {
+        if (!node->is_closing && !saver->is_comparison && error != FL_ECANCELED)
+            fl__say(&node->log, FL_LOG_WARN, "cannot write its checkpoint in %s, and tries again later: %s",
+                    node->directory, fl_error_text(error));
+        release_view(node);
+        close_file(node);
+        return;
+    }
     if (!node->is_closing)
         fl__tell(node, FL_LOG_WARN,
                  &(struct fl_node_event){.kind = FL_NODE_SNAPSHOT_FAILED, .index = saver->head.index},
@@ -132,7 +152,6 @@ static void give_up(struct fl_node *node, int error)
     node->snapshots.own_part = saver->head.index;
     if (error == FL_ENOSPC)
         fl__snapshot_files_need_space(node, FL__SHORTAGE_SAVE);
-    saver->is_given_up = true;
     if (saver->step == FILLING || !node->snapshots.functions.checksum)
         release_view(node);
     close_file(node);
@@ -177,7 +196,7 @@ static bool is_urgent(const struct fl_node *node)
     const struct fl__saver *saver = node->snapshot_tasks->saver;
     const struct fl_snapshots *functions = &node->snapshots.functions;
     uint64_t growth = fl__wal_written(node->wal) - saver->log_before;
-    return growth > saver->head.size / GROWTH_PART ||
+    return node->release.is_limited || growth > saver->head.size / GROWTH_PART ||
            fl__wal_used(node->wal) > node->options.log_size_max / 2 ||
            (functions->is_urgent && functions->is_urgent(node->machine.state, saver->view));
 }
@@ -192,7 +211,7 @@ static void rest(struct fl_node *node, fl_time_us worked)
 
 static void end_view(struct fl_node *node)
 {
-    const struct fl__saver *saver = node->snapshot_tasks->saver;
+    struct fl__saver *saver = node->snapshot_tasks->saver;
     struct fl__snapshot_id checksum = {.index = saver->head.index,
                                        .term = fl_raft_term_at(node->raft, saver->head.index),
                                        .size = saver->differs};
@@ -202,7 +221,10 @@ static void end_view(struct fl_node *node)
     if (node->snapshots.functions.checksum) {
         checksum.id[0] =
             node->snapshots.functions.checksum(node->machine.state, saver->view, &checksum.id[1]);
-        fl__compare_add_checksum(node, &checksum);
+        saver->stamp.checksum = checksum.id[0];
+        saver->stamp.results = node->release.results;
+        if (!saver->is_local)
+            fl__compare_add_checksum(node, &checksum);
     }
     release_view(node);
 }
@@ -262,6 +284,9 @@ static void write_head(struct fl_node *node)
         return;
     }
     fl__application_label(&saver->end, node->options.application);
+    saver->stamp.id = saver->id;
+    if (saver->stamp.build != 0 || saver->is_local)
+        fl__stamp_put(&saver->end, &saver->stamp, saver->is_local || head->level >= FL__LEVEL_RELEASES);
     uint32_t count = fl__snapshot_end(head->size, saver->end.data, saver->end.size, saver->buffers);
     node->io->vtable->write(node->io, begin_step(node, ENDING), saver->file, saver->buffers, count,
                             head->size, true);
@@ -270,15 +295,15 @@ static void write_head(struct fl_node *node)
 static void rename_file(struct fl_node *node)
 {
     char from[FL__PATH_MAX], to[FL__PATH_MAX];
-    fl__snapshot_path(node->directory, node->snapshot_tasks->saver->head.index, true, from, sizeof from);
-    fl__snapshot_path(node->directory, node->snapshot_tasks->saver->head.index, false, to, sizeof to);
+    make_path(node, true, from);
+    make_path(node, false, to);
     node->io->vtable->rename(node->io, begin_step(node, RENAMING), from, to);
 }
 
 static void remove_file(struct fl_node *node)
 {
     char path[FL__PATH_MAX];
-    fl__snapshot_path(node->directory, node->snapshot_tasks->saver->head.index, true, path, sizeof path);
+    make_path(node, true, path);
     node->io->vtable->unlink(node->io, begin_step(node, REMOVING), path);
 }
 
@@ -287,6 +312,11 @@ static void end(struct fl_node *node)
     const struct fl__saver *saver = node->snapshot_tasks->saver;
     const struct fl__snapshot_id id = saver->id;
     fl_time_us took = fl__node_now(node) - saver->began_at;
+    if (saver->is_local) {
+        node->release.checkpoint = saver->stamp;
+        become_idle(node);
+        return;
+    }
     node->snapshots.taken++;
     node->snapshots.deleted = node->machine_report.snapshot_failed = 0;
     node->snapshots.early.owes_file = node->snapshots.early.owes_regular = false;
@@ -377,7 +407,7 @@ static void open_file(struct fl_node *node, fl_index index, uint64_t time_us, st
                                              .configuration = fl__entry_hold(configuration),
                                              .lacks_state = node->snapshots.is_on_disk};
     memcpy(saver->head.cluster_id, node->identity.cluster_id, sizeof saver->head.cluster_id);
-    fl__snapshot_path(node->directory, index, true, path, sizeof path);
+    make_path(node, true, path);
     node->io->vtable->open(node->io, begin_step(node, OPENING), path, FL_IO_WRITE | FL_IO_CREATE);
 }
 
@@ -399,6 +429,11 @@ static bool take_view(struct fl_node *node)
     const fl_index differed = node->fatal.crashes->agreement.differed;
     const fl_index reported = report->differs > report->overruled ? report->differs : report->overruled;
     saver->differs = differed > reported ? differed : reported;
+    const fl_index accepted = node->fatal.crashes->agreement.accepted;
+    saver->stamp =
+        (struct fl__stamp){.build = node->options.build ? node->options.build->id : 0,
+                           .since = accepted > node->release.since ? accepted : node->release.since,
+                           .writer = node->owner.incarnation};
     saver->chunk = malloc(FL__CHUNK_SIZE);
     saver->view = saver->chunk ? node->snapshots.functions.take(node->machine.state) : NULL;
     if (!saver->view)
@@ -408,7 +443,11 @@ static bool take_view(struct fl_node *node)
 
 bool fl__save_is_withheld(const struct fl_node *node)
 {
-    return node->machine_report.is_in_doubt ||
+    /* The admission of a build is an entry, which a full disk may keep from being committed. */
+    const bool may_save =
+        node->release.mode == FL__RELEASE_RUNS ||
+        (node->release.mode == FL__RELEASE_UNADMITTED && fl__wal_room(node->wal, 1, 0) != FL_OK);
+    return !may_save || node->machine_report.is_in_doubt ||
            (node->snapshots.mismatch.is_strict &&
             node->applier.applied < node->fatal.crashes->agreement.agreed);
 }
@@ -427,16 +466,51 @@ void fl__save_begin(struct fl_node *node)
         open_file(node, applier->applied, applier->time_us, node->snapshots.configuration);
 }
 
-void fl__save_for_comparison(struct fl_node *node)
+static bool begin_comparison(struct fl_node *node)
 {
     struct fl__saver *saver = node->snapshot_tasks->saver;
     if (!take_view(node))
-        return;
+        return false;
     saver->step = FILLING;
     saver->is_comparison = true;
     saver->began_at = fl__node_now(node);
     saver->log_before = fl__wal_written(node->wal);
     saver->head.index = node->applier.applied;
+    return true;
+}
+
+void fl__save_for_comparison(struct fl_node *node)
+{
+    if (node->release.mode == FL__RELEASE_RUNS)
+        (void)begin_comparison(node);
+}
+
+bool fl__save_for_trial(struct fl_node *node)
+{
+    if (!begin_comparison(node))
+        return false;
+    fl__node_wake(node);
+    return node->snapshot_tasks->saver->is_local = true;
+}
+
+bool fl__save_checkpoint(struct fl_node *node)
+{
+    if (!take_view(node))
+        return false;
+    node->snapshot_tasks->saver->is_local = true;
+    open_file(node, node->applier.applied, node->applier.time_us, node->snapshots.configuration);
+    return true;
+}
+
+bool fl__save_is_checkpoint(const struct fl_node *node)
+{
+    return node->snapshot_tasks->saver->is_local && !node->snapshot_tasks->saver->is_comparison;
+}
+
+bool fl__save_delays_marker(const struct fl_node *node)
+{
+    return fl__save_is_checkpoint(node) &&
+           node->now < node->snapshot_tasks->saver->began_at + node->options.heartbeat_us;
 }
 
 void fl__save_drop(struct fl_node *node)
@@ -452,7 +526,7 @@ fl_time_us fl__save_look(struct fl_node *node)
     /* The head takes its terms from the log's writer. A majority may have committed the entry before the
      * writer got it. Until then the writer has no entry at that index, or one that is about to be
      * truncated. */
-    if (saver->step == WAITING &&
+    if (saver->step == WAITING && (!saver->is_local || node->status.synced >= saver->head.index) &&
         fl__wal_term_at(node->wal, saver->head.index) == fl_raft_term_at(node->raft, saver->head.index))
         write_head(node);
     return saver->step == FILLING ? saver->rests_until : UINT64_MAX;

@@ -18,6 +18,12 @@ FL_MUST_USE int fl__save_create(struct fl_node *node);
 void fl__save_head(struct fl_node *node, fl_index index, uint64_t time_us, struct fl__entry *configuration);
 void fl__save_begin(struct fl_node *node);          /* A marker was applied just now. */
 void fl__save_for_comparison(struct fl_node *node); /* The same, but only for the state's checksum. */
+/* These two are for release/. False: the state cannot be saved now. */
+bool fl__save_checkpoint(struct fl_node *node);
+bool fl__save_for_trial(struct fl_node *node); /* Only for the checksum, which no other member gets. */
+bool fl__save_is_checkpoint(const struct fl_node *node);
+/* A checkpoint has only just begun, so a marker should wait for it, and not be missed. */
+bool fl__save_delays_marker(const struct fl_node *node);
 /* Whether the state may contradict what callers were told, so that no snapshot of it may be kept. */
 bool fl__save_is_withheld(const struct fl_node *node);
 void fl__save_drop(struct fl_node *node);       /* Gives up the view: another state is about to be loaded. */

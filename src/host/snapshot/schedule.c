@@ -70,6 +70,10 @@ static void take(struct fl_node *node)
     struct fl__snapshot_state *snapshots = &node->snapshots;
     const struct fl__applier *applier = &node->applier;
     snapshots->is_marked = false;
+    if (node->release.mode == FL__RELEASE_STANDS_BY ||
+        (node->release.mode == FL__RELEASE_ON_TRIAL &&
+         applier->applied <= fl__snapshot_files_newest(node).index))
+        return;
     fl__early_note_marker(node);
     if (snapshots->marked_kind != FL__INTERNAL_ENTRY_MARKER) {
         fl__early_save(node, may_write(node));
@@ -117,7 +121,8 @@ static int append_marker(struct fl_node *node)
  * for, since another member's snapshot may be its way out. */
 static bool applies_markers(const struct fl_node *node)
 {
-    return node->fatal.halt.index == 0 && node->snapshots.reload_at == 0;
+    return node->fatal.halt.index == 0 && node->snapshots.reload_at == 0 &&
+           node->release.mode != FL__RELEASE_STANDS_BY;
 }
 
 static void maybe_append_early_marker(struct fl_node *node)
@@ -134,7 +139,7 @@ static void maybe_append_early_marker(struct fl_node *node)
 static bool is_saving(const struct fl_node *node)
 {
     return (node->applier.applied < node->snapshots.marker && applies_markers(node)) ||
-           fl__save_is_busy(node) || node->snapshots.is_noting;
+           (fl__save_is_busy(node) && !fl__save_is_checkpoint(node)) || node->snapshots.is_noting;
 }
 
 /* Whether the log is full, and has entries after the last marker. */
@@ -299,7 +304,7 @@ fl_time_us fl__snapshot_schedule_look(struct fl_node *node)
         fl__load_look(node);
     if (snapshots->reload_at > node->now)
         fl__earlier(&at, snapshots->reload_at);
-    if (snapshots->is_marked)
+    if (snapshots->is_marked && !fl__save_delays_marker(node))
         take(node);
     fl__earlier(&at, fl__compare_look(node));
     fl__earlier(&at, fl__quarantine_look(node));

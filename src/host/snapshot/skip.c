@@ -142,6 +142,12 @@ static void count(struct census *census, fl_index index, const char *name, const
         census->applied = name;
 }
 
+/* A standby will not apply the entry, but an earlier build may have. */
+static void count_standby(struct census *census, const char *name, bool may_have_applied)
+{
+    census->applied = may_have_applied ? name : census->applied;
+}
+
 static struct census take_census(struct fl_node *node, fl_index index, bool is_forced)
 {
     struct census census = {0};
@@ -152,7 +158,13 @@ static struct census take_census(struct fl_node *node, fl_index index, bool is_f
         const bool is_self = member->id == node->identity.incarnation, is_up = slot && slot->is_up;
         if (level != 0 && level < FL__LEVEL_SKIPS && (is_self || is_up || !is_forced))
             census.old = member->name;
-        if (is_self)
+        if (is_self && node->release.mode == FL__RELEASE_STANDS_BY && node->fatal.halt.index == 0 &&
+            node->release.record.closed == 0)
+            count_standby(&census, member->name, fl__crashes_may_have_applied(node->fatal.crashes, index));
+        else if (is_up && slot->replica->standby.is_set && slot->state.halt.index == 0 &&
+                 node->release.record.closed == 0)
+            count_standby(&census, member->name, slot->replica->standby.reached >= index);
+        else if (is_self)
             count(&census, index, member->name, &node->transport.state);
         else if (!is_up)
             census.away = member->name;
@@ -232,6 +244,12 @@ int fl_node_skip(struct fl_node *node, fl_index index, enum fl_skip how, struct 
     fl__node_wake(node);
     if (how == FL_SKIP_EVERYWHERE || how == FL_SKIP_FORCED)
         return skip(node, index, how == FL_SKIP_FORCED, report);
+    if (how == FL_SKIP_ACCEPT && index == node->machine_report.cut_at) {
+        node->machine_report.is_cut_accepted = true;
+        fl__say(&node->log, FL_LOG_WARN,
+                "accepts that the next release runs the writes from entry %" PRIu64 " again", index);
+        return FL_OK;
+    }
     if (node->fatal.halt.index != index)
         return fl__report(report, FL_EINVAL, "%s has not stopped at entry %" PRIu64, node->identity.name,
                           index);

@@ -1,0 +1,84 @@
+/* release_record.c - the byte format of a release record, and lookups in it.
+ *
+ *     1  the number of builds; if it is 0, nothing follows
+ *    48  index, opened, base, closed, next and left
+ *     -  text: label
+ *    16  for each build: its id, and `until` */
+#include "host/common/release_record.h"
+
+#include "log/log.h"
+
+#include <string.h>
+
+void fl__release_record_put(const struct fl__release_record *record, struct fl__buffer *out)
+{
+    const uint64_t numbers[] = {record->index,  record->opened, record->base,
+                                record->closed, record->next,   record->left};
+    fl__buffer_number(out, record->count, 1);
+    if (record->count == 0)
+        return;
+    for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++)
+        fl__buffer_number(out, numbers[k], 8);
+    fl__buffer_text(out, record->label);
+    for (uint32_t k = 0; k < record->count; k++) {
+        fl__buffer_number(out, record->builds[k].build, 8);
+        fl__buffer_number(out, record->builds[k].until, 8);
+    }
+}
+
+bool fl__release_record_get(struct fl__cursor *cursor, struct fl__release_record *out)
+{
+    uint64_t *const numbers[] = {&out->index, &out->opened, &out->base, &out->closed, &out->next, &out->left};
+    *out = (struct fl__release_record){.count = (uint32_t)fl__cursor_number(cursor, 1)};
+    if (out->count == 0 || out->count > FL__BUILDS_MAX)
+        return out->count == 0 && !cursor->failed;
+    for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++)
+        *numbers[k] = fl__cursor_number(cursor, 8);
+    fl__cursor_text(cursor, out->label, sizeof out->label);
+    for (uint32_t k = 0; k < out->count; k++) {
+        out->builds[k].build = fl__cursor_number(cursor, 8);
+        out->builds[k].until = fl__cursor_number(cursor, 8);
+    }
+    return !cursor->failed && out->base <= out->opened && out->opened <= out->index &&
+           out->closed <= out->index;
+}
+
+const struct fl__admission *fl__release_record_find(const struct fl__release_record *record, uint64_t build)
+{
+    for (uint32_t k = record->count; k-- > 0;)
+        if (record->builds[k].build == build)
+            return &record->builds[k];
+    return NULL;
+}
+
+void fl__release_record_set(struct fl__release_record *record, uint64_t build, fl_index until)
+{
+    const struct fl__admission *old = fl__release_record_find(record, build);
+    const size_t place = old ? (size_t)(old - record->builds) : 0;
+    if (old || record->count == FL__BUILDS_MAX)
+        memmove(record->builds + place, record->builds + place + 1, (--record->count - place) * sizeof *old);
+    record->builds[record->count++] = (struct fl__admission){build, until};
+}
+
+bool fl__release_record_takes(const struct fl__release_record *record, uint64_t build)
+{
+    const struct fl__admission *listed = fl__release_record_find(record, build);
+    return listed ? listed->until == UINT64_MAX : record->opened == 0 && record->closed == 0;
+}
+
+bool fl__release_record_has_other_name(const struct fl__release_record *record, uint64_t build)
+{
+    bool has_other = false;
+    for (uint32_t k = 0; k < record->count; k++) {
+        if (record->builds[k].until != 0 && fl__build_name(record->builds[k].build) == fl__build_name(build))
+            return false;
+        has_other |= record->builds[k].until != 0;
+    }
+    return has_other;
+}
+
+bool fl__release_record_joins(const struct fl__release_record *record, uint64_t one, uint64_t other)
+{
+    return one == other || (fl__build_name(one) != 0 && fl__build_name(one) == fl__build_name(other) &&
+                            fl__release_record_has_other_name(record, one));
+}

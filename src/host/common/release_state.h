@@ -1,0 +1,50 @@
+/* release_state.h - what the folder release/ and the modules that apply, save and load tell each other.
+ *
+ * For a node that is no replica, it stays zero and limits nothing. */
+#ifndef FL_HOST_COMMON_RELEASE_STATE_H
+#define FL_HOST_COMMON_RELEASE_STATE_H
+
+#include "host/common/release_record.h"
+#include "host/common/stamp.h"
+
+/* The program of a replica. */
+struct fl__build {
+    uint64_t id; /* As in struct fl__admission; 0: the program names neither a release nor a build. */
+    char label[FL__BUILD_LABEL_SIZE];
+    bool has_checksum, only_reports;
+};
+
+enum fl__release_mode {
+    FL__RELEASE_RUNS,
+    FL__RELEASE_ON_TRIAL,
+    FL__RELEASE_UNADMITTED,
+    FL__RELEASE_STANDS_BY
+};
+
+struct fl__release_tasks;
+
+struct fl__release_state {
+    struct fl__release_tasks *tasks; /* release/tasks.h; NULL: the node is no replica. */
+
+    /* From release/. */
+    enum fl__release_mode mode;
+    bool is_limited; /* One of these two is below UINT64_MAX. */
+    fl_index write_limit, entry_limit;
+    bool is_stopping;
+    bool holds_load, holds_offers, is_fetching;
+    bool has_choice; /* A load begins with this file, or with the empty state for index 0. */
+    struct fl__snapshot_id choice;
+    fl_index since; /* For the next stamp. */
+
+    /* To release/. */
+    fl_index loaded;  /* The state was last equal to the file of this entry. */
+    fl_index written; /* The end of the last batch with writes since then; 0: there was none. */
+    fl_index blocked; /* The write that write_limit has held back last. */
+    fl_index refused; /* The newest file that load() has refused, and not loaded since. */
+    uint64_t results; /* For the stamp of the state that was saved last. */
+    struct fl__stamp checkpoint;
+
+    struct fl__release_record record; /* The newest one that is known to be committed. */
+};
+
+#endif

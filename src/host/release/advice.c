@@ -1,0 +1,108 @@
+/* advice.c - the texts about a member's build: see advice.h. */
+#include "host/release/advice.h"
+
+#include "host/release/reports.h"
+#include "host/release/switch.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static enum fl__awaited find_awaited(const struct fl_node *node, struct fl__release_census *census)
+{
+    const struct fl__release_state *release = &node->release;
+    if (release->mode != FL__RELEASE_STANDS_BY)
+        return release->mode == FL__RELEASE_UNADMITTED ? FL__AWAITS_ADMISSION : FL__AWAITS_NOTHING;
+    if (release->tasks->own.flags & FL__REPORT_CANNOT_LOAD)
+        return FL__AWAITS_LOAD;
+    if (release->record.closed == 0)
+        return release->write_limit == UINT64_MAX ? FL__AWAITS_STATE : FL__AWAITS_MAJORITY;
+    *census = fl__switch_take_census(node);
+    const bool is_stuck = census->covered != 0 && census->is_settled && !census->is_complete;
+    return is_stuck && !census->is_accepted && node->status.has_leader ? FL__AWAITS_OPERATOR
+                                                                       : FL__AWAITS_STATE;
+}
+
+static void describe_cut(struct fl_node *node, const struct fl__release_census *census)
+{
+    struct fl__machine_report *out = &node->machine_report;
+    out->cut_at = census->covered + 1;
+    (void)snprintf(
+        out->awaits, sizeof out->awaits,
+        "No checkpoint has the writes from entry %" PRIu64 " on, which callers may have seen. Start "
+        "%s%s%sone member once with the previous build (%s). Or let the new build run them again, "
+        "which can change acknowledged data: fairlead skip %" PRIu64 " --accept",
+        out->cut_at, census->away ? census->away : "", census->away ? "; if that is not enough" : "",
+        census->away ? ", start " : "", node->release.record.label, out->cut_at);
+}
+
+static const char *find_cause(const struct fl_node *node)
+{
+    const struct fl__release_state *release = &node->release;
+    const struct fl__release_tasks *tasks = release->tasks;
+    if (tasks->trial.verdict == FL__VERDICT_CHANGED || release->mode != FL__RELEASE_STANDS_BY)
+        return tasks->trial.detail;
+    if (release->record.closed != 0 || release->write_limit == UINT64_MAX)
+        return "the cluster switches to a new release";
+    if (fl__release_record_find(&release->record, tasks->build.id))
+        return release->record.opened != 0 ? "a switch has retired its build, or it has failed a trial"
+                                           : "its build has failed the trial on a member";
+    return fl__release_record_has_other_name(&release->record, tasks->build.id)
+               ? "its release has another name"
+               : "its build has passed no trial on the writes since the last switch";
+}
+
+void fl__advice_look(struct fl_node *node)
+{
+    static const char verdicts[][12] = {"none", "unchanged", "passed", "changed", "differs"};
+    static const char *const remedies[] = {
+        [FL__AWAITS_NOTHING] = "",
+        [FL__AWAITS_ADMISSION] = "It serves once a leader has admitted its build",
+        [FL__AWAITS_MAJORITY] =
+            "It takes over the data, unchanged, once a majority of the voters has its build. "
+            "Or restart it with the build that the cluster runs",
+        [FL__AWAITS_LOAD] = "Its build cannot load the state, and its log says why. Correct the program, or "
+                            "restart it with the previous build",
+        [FL__AWAITS_STATE] = "It waits until it and a majority of the voters have the last release's state",
+        [FL__AWAITS_OPERATOR] = ""};
+    struct fl__release_tasks *tasks = node->release.tasks;
+    struct fl__machine_report *out = &node->machine_report;
+    struct fl__release_census census = {0};
+    const enum fl__awaited awaited = find_awaited(node, &census);
+    const bool is_on_trial = node->release.mode == FL__RELEASE_ON_TRIAL;
+    (void)snprintf(out->verdict, sizeof out->verdict, "%s",
+                   is_on_trial            ? "on_trial"
+                   : tasks->build.id != 0 ? verdicts[tasks->trial.verdict]
+                                          : "");
+    (void)snprintf(out->verdict_detail, sizeof out->verdict_detail, "%s",
+                   is_on_trial ? "" : find_cause(node));
+    (void)snprintf(out->awaits, sizeof out->awaits, "%s", remedies[awaited]);
+    out->checkpoint = node->release.checkpoint.id.index;
+    out->cut_at = 0;
+    if (awaited == FL__AWAITS_OPERATOR)
+        describe_cut(node, &census);
+    if (awaited != tasks->logged && node->release.mode == FL__RELEASE_STANDS_BY)
+        fl__say(&node->log,
+                awaited == FL__AWAITS_STATE      ? FL_LOG_INFO
+                : awaited == FL__AWAITS_MAJORITY ? FL_LOG_WARN
+                                                 : FL_LOG_ERROR,
+                "stands by with the build %s: %s. %s", tasks->build.label, out->verdict_detail, out->awaits);
+    else if (awaited == FL__AWAITS_NOTHING && tasks->logged > FL__AWAITS_ADMISSION)
+        fl__say(&node->log, FL_LOG_WARN, "has taken over the data, and serves with the build %s",
+                tasks->build.label);
+    tasks->logged = awaited;
+}
+
+/* A member without a report may have this build. If that makes a majority, the old members must stay. */
+bool fl__advice_awaits_rollout(const struct fl_node *node)
+{
+    const struct fl__release_tasks *tasks = node->release.tasks;
+    uint64_t may_have[FL_MEMBERS_MAX] = {0};
+    if (!tasks || tasks->logged != FL__AWAITS_MAJORITY || !(tasks->own.flags & FL__REPORT_HAS_STATE))
+        return false;
+    for (uint32_t k = 0; k < node->roster.count; k++)
+        may_have[k] =
+            !fl__reports_of(node, k) ||
+            fl__release_record_joins(&node->release.record, fl__reports_of(node, k)->build, tasks->build.id);
+    return node->status.has_leader && fl__roster_agree(&node->roster, may_have) == 0;
+}

@@ -1,0 +1,210 @@
+/* checkpoint.c - saves, deletes and promotes the checkpoint: see checkpoint.h. */
+#include "host/release/checkpoint.h"
+
+#include "host/common/backoff.h"
+#include "host/node/level.h"
+#include "host/node/snapshot_files.h"
+#include "host/replication/fatal.h"
+#include "host/snapshot/early.h"
+#include "host/snapshot/load.h"
+#include "host/snapshot/receive.h"
+#include "host/snapshot/save.h"
+#include "host/snapshot/tasks.h"
+
+#define DELAY_US 600000u /* So the save ends before the comparison that follows a write after a second. */
+#define TIME_SHARE 100
+#define SPARE_STATES 3 /* The disk must have room for this file, and then for a snapshot that has grown. */
+
+/* ---------------------------------------------------------------------------------------------- the start */
+
+static bool is_of_log(const struct fl_node *node, const struct fl__stamp *stamp)
+{
+    return stamp->id.index > fl__snapshot_files_newest(node).index && stamp->id.index <= node->found.last &&
+           stamp->writer == node->owner.incarnation &&
+           fl__wal_term_at(node->wal, stamp->id.index) == stamp->id.term;
+}
+
+static void on_name(void *context, const char *name)
+{
+    fl_index *highest = context, index;
+    bool is_part;
+    if (fl__snapshot_parse_name(name, &index, &is_part) && !is_part && index > *highest)
+        *highest = index;
+}
+
+/* A process may have ended after it renamed its checkpoint, and before the log recorded that snapshot. */
+static struct fl__stamp undo_promotion(struct fl_node *node, const char *path)
+{
+    struct fl_io *io = node->io;
+    struct fl_io_op op = {0};
+    char promoted[FL__PATH_MAX];
+    fl_index highest = 0;
+    io->vtable->list(io, &op, node->directory, on_name, &highest);
+    (void)io->vtable->wait(io, &op);
+    fl__snapshot_path(node->directory, highest, false, promoted, sizeof promoted);
+    const struct fl__stamp stamp = fl__stamp_read(io, promoted);
+    if (!is_of_log(node, &stamp))
+        return (struct fl__stamp){0};
+    io->vtable->rename(io, &op, promoted, path);
+    return io->vtable->wait(io, &op) < 0 ? (struct fl__stamp){0} : stamp;
+}
+
+struct fl__stamp fl__checkpoint_open(struct fl_node *node)
+{
+    const struct fl__snapshot_id newest = fl__snapshot_files_newest(node);
+    char path[FL__PATH_MAX];
+    fl__checkpoint_path(node->directory, false, path);
+    struct fl__stamp stamp = fl__stamp_read(node->io, path);
+    if (stamp.id.index == 0)
+        stamp = undo_promotion(node, path);
+    node->release.tasks->checkpoints.has_file = stamp.id.index != 0;
+    if (is_of_log(node, &stamp))
+        return node->release.checkpoint = stamp;
+    fl__snapshot_path(node->directory, newest.index, false, path, sizeof path);
+    stamp = fl__stamp_read(node->io, path);
+    return fl__snapshot_is_same(&stamp.id, &newest) ? stamp : (struct fl__stamp){0};
+}
+
+/* --------------------------------------------------------------------------------- deleting and promoting */
+
+static void on_step(struct fl_io_op *op)
+{
+    struct fl_node *node = op->owner;
+    struct fl__checkpoints *own = &node->release.tasks->checkpoints;
+    if (own->step == FL__CHECKPOINT_REMOVING || node->is_closing) {
+        own->step = FL__CHECKPOINT_IDLE;
+    } else if (own->step == FL__CHECKPOINT_RENAMING && op->result >= 0) {
+        own->step = FL__CHECKPOINT_SYNCING;
+        node->io->vtable->sync_directory(node->io, op, node->directory);
+    } else {
+        own->step = FL__CHECKPOINT_NOTING;
+        if (op->result >= 0)
+            fl__snapshot_files_add(node, &node->release.checkpoint.id);
+        else /* The next start finds the file again. */
+            fl__say(&node->log, FL_LOG_ERROR,
+                    "cannot turn its checkpoint into a snapshot: %s; remove that cause, and restart it",
+                    fl_error_text((int)op->result));
+    }
+    fl__node_wake(node);
+}
+
+static void give_up_file(struct fl_node *node, struct fl__checkpoints *own, bool promotes)
+{
+    char path[FL__PATH_MAX], promoted[FL__PATH_MAX];
+    fl__checkpoint_path(node->directory, false, path);
+    fl__snapshot_path(node->directory, node->release.checkpoint.id.index, false, promoted, sizeof promoted);
+    own->has_file = false;
+    own->step = promotes ? FL__CHECKPOINT_RENAMING : FL__CHECKPOINT_REMOVING;
+    own->op = (struct fl_io_op){.done = on_step, .owner = node};
+    if (promotes)
+        node->io->vtable->rename(node->io, &own->op, path, promoted);
+    else
+        node->io->vtable->unlink(node->io, &own->op, path);
+}
+
+/* The log and the snapshots need the space more. */
+static bool is_in_the_way(const struct fl_node *node, uint64_t size)
+{
+    return node->release.mode == FL__RELEASE_RUNS && !node->release.is_stopping &&
+           size >= node->options.segment_size / 16 &&
+           (node->machine_report.lacks_space || fl__wal_lacks_space(node->wal));
+}
+
+static bool is_obsolete(const struct fl_node *node, const struct fl__snapshot_id *id)
+{
+    return id->index <= fl__snapshot_files_newest(node).index ||
+           id->index <= node->snapshots.installed.index || fl__fatal_is_void(node, id->index) ||
+           node->snapshots.quarantine.outvoted != 0 || is_in_the_way(node, id->size);
+}
+
+/* A load has checked the file, or this process has written it. */
+static bool may_promote(const struct fl_node *node, fl_index index)
+{
+    const struct fl__release_state *release = &node->release;
+    return index != 0 && release->record.closed != 0 && release->mode == FL__RELEASE_STANDS_BY &&
+           (release->loaded == index || release->refused == index) && !fl__load_is_busy(node) &&
+           !node->snapshots.is_noting && !fl__snapshot_receive_is_busy(node);
+}
+
+/* ------------------------------------------------------------------------------------------------- saving */
+
+bool fl__checkpoint_is_owed(const struct fl_node *node)
+{
+    const struct fl__release_state *release = &node->release;
+    const bool is_trusted = release->mode == FL__RELEASE_STANDS_BY
+                                ? release->written <= release->write_limit
+                                : release->mode == FL__RELEASE_RUNS && release->tasks->build.id != 0;
+    const struct fl__crashes *crashes = node->fatal.crashes;
+    const fl_index applied = node->applier.applied; /* A replay may still meet results that differ. */
+    const bool is_checked = applied >= crashes->reached || applied >= crashes->agreement.agreed ||
+                            applied >= release->write_limit;
+    return is_trusted && is_checked && !fl__fatal_is_void(node, applied) &&
+           release->written > release->checkpoint.id.index &&
+           release->written > fl__snapshot_files_newest(node).index && fl__node_is_sure(node) &&
+           !node->machine_report.is_in_doubt && node->snapshots.quarantine.outvoted == 0;
+}
+
+/* An entry that has failed will ruin the state again, so the state is saved just before it. */
+fl_index fl__checkpoint_limit(const struct fl_node *node)
+{
+    const struct fl__crashes *crashes = node->fatal.crashes;
+    const bool saves = crashes->alone_until > crashes->reached && node->applier.applied == crashes->reached &&
+                       node->release.tasks->checkpoints.pause_us == 0 && fl__checkpoint_is_owed(node) &&
+                       !node->transport.state.health.is_hung;
+    return saves ? crashes->reached : UINT64_MAX;
+}
+
+static bool is_due(struct fl_node *node, const struct fl__checkpoints *own)
+{
+    const struct fl__release_state *release = &node->release;
+    const fl_index applied = node->applier.applied;
+    const fl_time_us rested_us = node->now - (own->ended_at != 0 ? own->ended_at : fl__level_opened_at(node));
+    if (rested_us < own->pause_us || node->snapshots.is_noting)
+        return false;
+    if (applied >= release->write_limit || node->fatal.halt.index != 0 || applied >= release->entry_limit)
+        return true;
+    if (node->now < own->due_at || rested_us / TIME_SHARE < fl__early_estimate_save(node))
+        return false;
+    const uint64_t size = release->checkpoint.id.index != 0 ? release->checkpoint.id.size
+                                                            : fl__snapshot_files_newest(node).size;
+    return !node->machine_report.lacks_space && !fl__wal_lacks_space(node->wal) &&
+           fl__free_space_poll(node) / SPARE_STATES >= size;
+}
+
+static void end_save(struct fl_node *node, struct fl__checkpoints *own)
+{
+    const bool is_saved = node->release.checkpoint.id.index == own->saving;
+    own->has_file |= is_saved;
+    own->saved = is_saved ? own->saving : own->saved;
+    own->pause_us = is_saved ? 0 : fl__backoff(own->pause_us, DELAY_US);
+    own->ended_at = node->now;
+    own->saving = own->due_at = 0;
+}
+
+void fl__checkpoint_advance(struct fl_node *node)
+{
+    struct fl__checkpoints *own = &node->release.tasks->checkpoints;
+    struct fl__snapshot_id *id = &node->release.checkpoint.id;
+    own->waits = false;
+    if (own->step == FL__CHECKPOINT_NOTING && !node->snapshots.is_noting) {
+        own->step = FL__CHECKPOINT_IDLE;
+        id->index = 0;
+    }
+    if (own->saving != 0 && !fl__save_is_checkpoint(node))
+        end_save(node, own);
+    if (own->step != FL__CHECKPOINT_IDLE)
+        return;
+    if (id->index != 0 && is_obsolete(node, id))
+        id->index = 0;
+    if (fl__save_is_busy(node))
+        return;
+    const bool is_owed = fl__checkpoint_is_owed(node);
+    own->due_at = !is_owed ? 0 : own->due_at != 0 ? own->due_at : node->now + DELAY_US;
+    own->waits = is_owed && is_due(node, own);
+    if (own->has_file && id->index == 0)
+        give_up_file(node, own, false);
+    else if (own->waits && node->applier.applying == FL__APPLYING_NOTHING && fl__save_checkpoint(node))
+        own->saving = node->applier.applied;
+    else if (may_promote(node, id->index))
+        give_up_file(node, own, true);
+}

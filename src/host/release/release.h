@@ -1,0 +1,35 @@
+/* release.h - keeps a changed program from running the writes that an earlier one has answered.
+ *
+ * The configuration lists builds, each with the last entry that it may run (common/release_record.h).
+ *
+ *   R1  A member answers calls and saves its state only with an admitted build. The leader admits a build
+ *       that has passed its trial (trial.h), or that has no verdict in the first or a named release.
+ *   R2  A build that fails its trial on any member is barred. Its members stand by (standby.h).
+ *   R3  If a majority of the voters stands by with one build, the leader closes the release. It then appends
+ *       no command. The old builds run up to that entry, and save a checkpoint (checkpoint.h).
+ *   R4  The next release opens with a snapshot that a majority has: its base. The base has each write that a
+ *       caller may have seen, unless an operator accepts less. All other earlier states are void.
+ *
+ * Below level 17 a trial only reports. See docs/decisions/131-a-build-is-judged-by-its-replay.md. */
+#ifndef FL_HOST_RELEASE_RELEASE_H
+#define FL_HOST_RELEASE_RELEASE_H
+
+#include <fairlead/node.h>
+
+#define FL__RELEASE_STOP_US 5000000u
+
+struct fl__frame;
+struct fl__slot;
+
+/* Reads the checkpoint, if options.build is set. Waits for the disk. Error: FL_ENOMEM. */
+FL_MUST_USE int fl__release_open(struct fl_node *node);
+bool fl__release_is_busy(const struct fl_node *node); /* A disk operation is in flight. */
+/* Sets the limits by the newest committed record. It runs before entries are applied or a state is loaded. */
+void fl__release_follow(struct fl_node *node);
+void fl__release_look(struct fl_node *node); /* Once a turn. */
+fl_time_us fl__release_deadline(const struct fl_node *node);
+FL_MUST_USE int fl__release_hear(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame);
+/* Stops applying, and saves a checkpoint. Call it until it returns true, for at most FL__RELEASE_STOP_US. */
+bool fl__release_stop(struct fl_node *node);
+
+#endif

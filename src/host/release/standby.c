@@ -1,0 +1,137 @@
+/* standby.c - fetches and loads the newest state: see standby.h. */
+#include "host/release/standby.h"
+
+#include "host/common/backoff.h"
+#include "host/node/snapshot_files.h"
+#include "host/release/checkpoint.h"
+#include "host/release/reports.h"
+#include "host/replication/fatal.h"
+#include "host/snapshot/load.h"
+#include "host/snapshot/receive.h"
+#include "host/snapshot/request.h"
+#include "host/snapshot/save.h"
+
+#define REQUEST_EVERY_US 15000000u /* Longer than a request for a snapshot lasts. */
+
+/* The newest snapshot from which the log goes on in this release. Index 0: there is none. */
+static struct fl__snapshot_id find_snapshot(const struct fl_node *node)
+{
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    for (int k = 0; k < 2; k++)
+        if (!fl__release_record_voids(&node->release.record, kept[k].index) &&
+            kept[k].index >= fl__wal_compacted(node->wal))
+            return kept[k];
+    return (struct fl__snapshot_id){0};
+}
+
+static fl_index find_saved(const struct fl_node *node)
+{
+    const fl_index snapshot = find_snapshot(node).index, checkpoint = node->release.checkpoint.id.index;
+    return checkpoint > snapshot ? checkpoint : snapshot;
+}
+
+bool fl__standby_lacks_base(const struct fl_node *node)
+{
+    const struct fl__release_record *record = &node->release.record;
+    return record->opened != 0 && find_snapshot(node).index == 0 &&
+           (record->base != 0 || fl__wal_compacted(node->wal) != 0);
+}
+
+/* Each attempt begins with another member, because one may have a damaged file. */
+static void maybe_fetch(struct fl_node *node, struct fl__release_tasks *tasks)
+{
+    const struct fl__release_state *release = &node->release;
+    const fl_index newest = fl__snapshot_files_newest(node).index;
+    const bool lacks_base = fl__standby_lacks_base(node);
+    const struct fl__snapshot_id *best = NULL;
+    struct fl__slot *source = NULL;
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const uint32_t place = (tasks->fetches + k) % node->roster.count;
+        const struct fl__release_report *report = fl__reports_of(node, place);
+        const fl_index index = report && report != &tasks->own ? report->snapshot.index : 0;
+        if (index <= (best ? best->index : newest) || index > node->status.commit ||
+            (!lacks_base && (index <= find_saved(node) || index < release->written)))
+            continue;
+        best = &report->snapshot;
+        source = fl__reports_slot(node, place);
+    }
+    if (!best)
+        tasks->fetch_at = 0;
+    if (best && node->now >= tasks->fetch_at) {
+        tasks->fetches++;
+        tasks->fetch_at = node->now + node->options.heartbeat_us;
+        node->release.is_fetching = true;
+        fl__snapshot_receive_for_repair(node, source, best);
+    } else if (!best && lacks_base && newest > release->record.base && node->status.has_leader &&
+               node->now >= tasks->request_at) { /* The log records no snapshot below its newest one. */
+        tasks->request_at = node->now + REQUEST_EVERY_US;
+        fl__snapshot_request_make(node);
+    }
+}
+
+static void maybe_reload(struct fl_node *node, struct fl__release_tasks *tasks)
+{
+    struct fl__release_state *release = &node->release;
+    const fl_index saved = find_saved(node);
+    if (saved <= release->loaded || saved < release->written || node->applier.batch_count > 0)
+        return;
+    if (saved == tasks->checkpoints.saved && saved <= node->applier.applied && fl__node_is_sure(node)) {
+        release->loaded = saved; /* This process has saved the file from the present state. */
+        release->written = 0;
+    } else if (saved != tasks->reloaded || node->now >= tasks->reload_at) {
+        tasks->reload_pause_us = fl__backoff(saved == tasks->reloaded ? tasks->reload_pause_us : 0,
+                                             node->options.election_timeout_us);
+        tasks->reload_at = node->now + tasks->reload_pause_us;
+        tasks->reloaded = saved;
+        fl__fatal_reload(node);
+    }
+}
+
+void fl__standby_look(struct fl_node *node)
+{
+    struct fl__release_tasks *tasks = node->release.tasks;
+    if (fl__snapshot_receive_is_busy(node) || fl__save_is_busy(node) || node->snapshots.is_noting ||
+        node->snapshots.installed.index != 0 || tasks->checkpoints.step != FL__CHECKPOINT_IDLE)
+        return;
+    node->release.is_fetching = false;
+    maybe_fetch(node, tasks);
+    if (!node->snapshots.must_load && !node->fatal.must_reload)
+        maybe_reload(node, tasks);
+}
+
+static bool is_settled(const struct fl_node *node)
+{
+    const struct fl__release_state *release = &node->release;
+    const bool has_ended = node->applier.applied >= release->write_limit || node->fatal.halt.index != 0 ||
+                           node->snapshots.has_load_failed;
+    return has_ended && node->applier.batch_count == 0 &&
+           (!fl__checkpoint_is_owed(node) || release->tasks->checkpoints.pause_us != 0);
+}
+
+void fl__standby_fill_report(const struct fl_node *node, struct fl__release_report *out)
+{
+    const struct fl__release_state *release = &node->release;
+    const struct fl__crashes *crashes = node->fatal.crashes;
+    const fl_index applied = node->applier.applied, closed = release->record.closed;
+    const bool is_of_use = node->snapshots.quarantine.outvoted == 0 && !fl__standby_lacks_base(node) &&
+                           !fl__fatal_is_void(node, find_saved(node));
+    if (is_of_use)
+        out->snapshot = find_snapshot(node);
+    if (release->mode != FL__RELEASE_STANDS_BY)
+        return;
+    out->saved = is_of_use ? find_saved(node) : 0;
+    out->reached = crashes->is_stale ? UINT64_MAX : crashes->reached;
+    if (is_of_use && fl__node_is_sure(node) &&
+        (release->loaded >= out->saved || release->written > out->saved))
+        out->flags |= FL__REPORT_HAS_STATE;
+    else if (node->snapshots.has_load_failed || (release->refused != 0 && release->refused >= out->saved))
+        out->flags |= FL__REPORT_CANNOT_LOAD;
+    if (closed != 0 && is_settled(node))
+        out->flags |= FL__REPORT_SETTLED;
+    if ((out->flags & FL__REPORT_HAS_STATE) && release->loaded == out->snapshot.index &&
+        release->written == 0)
+        out->covered = applied >= closed                                                ? closed
+                       : release->blocked == applied + 1 || node->fatal.halt.index != 0 ? applied
+                                                                                        : 0;
+}

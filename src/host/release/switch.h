@@ -1,0 +1,20 @@
+/* switch.h - the leader's decisions: it admits and bars builds, closes a release, and opens the next. */
+#ifndef FL_HOST_RELEASE_SWITCH_H
+#define FL_HOST_RELEASE_SWITCH_H
+
+#include "host/release/tasks.h"
+
+/* What the members report about a closed release. */
+struct fl__release_census {
+    fl_index base;    /* The newest state that a connected member has saved. */
+    fl_index covered; /* That state has all writes up to here; 0: not known yet. */
+    bool is_settled;  /* No connected member will save a newer one. */
+    bool is_complete; /* No caller can have seen a later write. */
+    bool is_accepted;
+    const char *away; /* A member that is not connected; NULL: all are. */
+};
+
+struct fl__release_census fl__switch_take_census(const struct fl_node *node);
+void fl__switch_look(struct fl_node *node);
+
+#endif

@@ -1,0 +1,88 @@
+/* tasks.h - the state of the modules in this folder. Only a replica's node has it. */
+#ifndef FL_HOST_RELEASE_TASKS_H
+#define FL_HOST_RELEASE_TASKS_H
+
+#include "host/net/release_frame.h"
+#include "host/node/host.h"
+
+enum fl__verdict {
+    FL__VERDICT_NONE,
+    FL__VERDICT_UNCHANGED,
+    FL__VERDICT_PASSED,
+    FL__VERDICT_CHANGED,
+    FL__VERDICT_DIFFERS, /* The build is unchanged, but its replay is not. */
+};
+
+/* What the application has computed for one state of a trial. */
+struct fl__trial_sample {
+    bool is_taken, has_no_verdict;
+    uint64_t checksum, results;
+    char text[FL__PROBLEM_TEXT_SIZE];
+};
+
+struct fl__trial {
+    enum { FL__TRIAL_OVER, FL__TRIAL_REPLAYS, FL__TRIAL_LOADS } step;
+    struct fl__stamp reference;
+    struct fl__snapshot_id from;
+    bool is_sampling, has_writes, has_failed;
+    struct fl__trial_sample sample, replayed;
+    enum fl__verdict verdict;
+    char detail[FL__PROBLEM_TEXT_SIZE];
+};
+
+struct fl__checkpoints {
+    enum {
+        FL__CHECKPOINT_IDLE,
+        FL__CHECKPOINT_REMOVING,
+        FL__CHECKPOINT_RENAMING,
+        FL__CHECKPOINT_SYNCING,
+        FL__CHECKPOINT_NOTING
+    } step;
+    struct fl_io_op op;
+    bool has_file;
+    bool waits;                  /* A save is due, and waits for the open batches to end. */
+    fl_index saving, saved;      /* The entries of the running save, and of this process's last good one. */
+    fl_time_us due_at, ended_at; /* The first is 0 while all writes are saved. */
+    fl_time_us pause_us;         /* After a failure; 0: the last attempt has succeeded. */
+};
+
+/* What a member that does not run waits for. */
+enum fl__awaited {
+    FL__AWAITS_NOTHING,
+    FL__AWAITS_ADMISSION,
+    FL__AWAITS_MAJORITY,
+    FL__AWAITS_LOAD,
+    FL__AWAITS_STATE,
+    FL__AWAITS_OPERATOR,
+};
+
+struct fl__release_tasks {
+    struct fl__build build;
+    struct fl__trial trial;
+    struct fl__checkpoints checkpoints;
+
+    /* release.c */
+    bool has_run; /* This build has run writes of this release here. */
+    bool asks;    /* For its admission. */
+    fl_index first_commit, stop_at;
+    fl_index steady_since; /* The value of `loaded` in the last full turn. */
+    fl_time_us next_at;    /* While nothing changes, a running member looks again then. */
+
+    /* standby.c */
+    fl_index reloaded; /* The file that it has last asked to load. */
+    fl_time_us reload_at, reload_pause_us, fetch_at, request_at;
+    uint32_t fetches;
+
+    /* reports.c */
+    struct fl__release_report own;
+    struct fl__release_peer {
+        uint64_t told_channel, heard_channel;
+        struct fl__release_report report;
+    } peers[FL__SLOTS_MAX]; /* In the order of the transport's slots. */
+
+    /* switch.c and advice.c */
+    fl_time_us trials_until; /* As a leader, it waits no longer for further verdicts; 0: it does not wait. */
+    enum fl__awaited logged;
+};
+
+#endif

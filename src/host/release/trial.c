@@ -1,0 +1,186 @@
+/* trial.c - replays the history, and compares the state with the reference: see trial.h. */
+#include "host/release/trial.h"
+
+#include "host/node/snapshot_files.h"
+#include "host/replication/fatal.h"
+#include "host/snapshot/save.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static bool is_new_build(const struct fl_node *node)
+{
+    return node->release.tasks->trial.reference.build != node->release.tasks->build.id;
+}
+
+/* `detail` is NULL to keep the present one. */
+static void end(struct fl_node *node, enum fl__verdict verdict, const char *detail)
+{
+    const struct fl__build *build = &node->release.tasks->build;
+    struct fl__trial *trial = &node->release.tasks->trial;
+    trial->step = FL__TRIAL_OVER;
+    trial->verdict = verdict;
+    node->release.holds_offers = false;
+    if (detail)
+        (void)snprintf(trial->detail, sizeof trial->detail, "%s", detail);
+    if (verdict == FL__VERDICT_DIFFERS)
+        fl__say(
+            &node->log, FL_LOG_ERROR,
+            "has replayed its log to another state than it had before, although its build is the same: %s. "
+            "It goes on with %s. Its writes must not depend on the order of a set, a clock, the "
+            "environment or a file",
+            trial->detail, build->only_reports ? "the replayed state" : "its checkpoint");
+    else if (verdict == FL__VERDICT_NONE && trial->detail[0])
+        fl__say(&node->log, FL_LOG_WARN, "has no verdict on whether its build %s has changed the logic: %s",
+                build->label, trial->detail);
+    else if (verdict != FL__VERDICT_CHANGED && build->id != 0)
+        fl__say(&node->log, FL_LOG_INFO, "has the build %s%s", build->label,
+                verdict == FL__VERDICT_PASSED ? ", which has passed its trial" : "");
+}
+
+/* The member replays from its newest snapshot, as if it had no checkpoint. */
+static void give_up(struct fl_node *node, const char *why)
+{
+    const struct fl__trial *trial = &node->release.tasks->trial;
+    const fl_index newest = fl__snapshot_files_newest(node).index;
+    if (trial->step != FL__TRIAL_OVER && (trial->step == FL__TRIAL_LOADS || trial->from.index != newest))
+        fl__fatal_reload(node);
+    if (is_new_build(node) && node->release.since < newest)
+        node->release.since = newest;
+    end(node, is_new_build(node) ? FL__VERDICT_NONE : FL__VERDICT_UNCHANGED, is_new_build(node) ? why : "");
+}
+
+static void pass(struct fl_node *node, const struct fl__trial *trial)
+{
+    if (!is_new_build(node))
+        end(node, FL__VERDICT_UNCHANGED, "");
+    else if (trial->has_writes)
+        end(node, FL__VERDICT_PASSED, "");
+    else
+        end(node, FL__VERDICT_NONE, "its log has no write to try it on");
+}
+
+static bool may_replay_from(const struct fl_node *node, fl_index index)
+{
+    return index >= node->release.since && index >= fl__wal_compacted(node->wal) &&
+           !fl__fatal_is_void(node, index);
+}
+
+void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference)
+{
+    struct fl__trial *trial = &node->release.tasks->trial;
+    const struct fl__build *build = &node->release.tasks->build;
+    const struct fl__release_record *record = &node->release.record;
+    const struct fl__admission *listed = fl__release_record_find(record, build->id);
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    trial->reference = *reference;
+    node->release.since = reference->since;
+    trial->from = kept[is_new_build(node) && may_replay_from(node, kept[1].index)];
+    if (reference->id.index == 0 || reference->id.index < record->opened || build->id == 0)
+        give_up(node,
+                listed || record->count == 0 || build->id == 0 ? "" : "it has no checkpoint of this release");
+    else if (fl__build_name(reference->build) != fl__build_name(build->id) && reference->build != 0 &&
+             !(listed && listed->until != 0))
+        end(node, FL__VERDICT_CHANGED, "its release has another name");
+    else if (!build->has_checksum)
+        give_up(node, "its state has no checksum");
+    else if (!may_replay_from(node, trial->from.index) || trial->from.index == reference->id.index)
+        pass(node, trial);
+    else
+        trial->step = FL__TRIAL_REPLAYS;
+}
+
+static void load_reference(struct fl_node *node, struct fl__trial *trial)
+{
+    trial->step = FL__TRIAL_LOADS;
+    fl__fatal_reload(node);
+}
+
+/* A build that the cluster has admitted probably fails for a local cause, such as a lack of memory. */
+void fl__trial_fail(struct fl_node *node, fl_index index, bool has_other_results, const char *why)
+{
+    struct fl__release_tasks *tasks = node->release.tasks;
+    struct fl__trial *trial = &tasks->trial;
+    const struct fl__admission *listed = fl__release_record_find(&node->release.record, tasks->build.id);
+    (void)snprintf(trial->detail, sizeof trial->detail, "entry %" PRIu64 " %s%s%.120s", index,
+                   has_other_results ? "has other results" : "fails", why[0] ? ": " : "", why);
+    trial->has_failed = true;
+    if (!has_other_results && (!is_new_build(node) || (listed && listed->until != 0)))
+        give_up(node, NULL);
+    else
+        load_reference(node, trial);
+}
+
+static void judge_replay(struct fl_node *node, struct fl__trial *trial)
+{
+    trial->replayed = trial->sample;
+    trial->has_writes = node->release.written != 0;
+    trial->has_failed = trial->sample.results != trial->reference.results;
+    (void)snprintf(trial->detail, sizeof trial->detail, "%s entry %" PRIu64,
+                   trial->has_failed ? "a write has other results shortly before" : "the state differs after",
+                   trial->reference.id.index);
+    if (trial->has_failed || trial->sample.checksum != trial->reference.checksum)
+        load_reference(node, trial);
+    else
+        pass(node, trial);
+}
+
+/* An unchanged build takes over its checkpoint only if saving and loading have kept the checksum. */
+static void judge_reference(struct fl_node *node, struct fl__trial *trial)
+{
+    const struct fl__trial_sample *sample = &trial->sample;
+    if (!trial->has_failed && sample->checksum == trial->replayed.checksum) {
+        fl__fatal_reload(node);
+        pass(node, trial);
+    } else if (is_new_build(node) ? sample->has_no_verdict && !trial->has_failed
+                                  : sample->checksum != trial->reference.checksum) {
+        give_up(node, sample->text[0] ? sample->text : "trial() has returned false");
+    } else {
+        end(node, is_new_build(node) ? FL__VERDICT_CHANGED : FL__VERDICT_DIFFERS,
+            sample->text[0] && !trial->has_failed ? sample->text : NULL);
+    }
+}
+
+static void take_step(struct fl_node *node, struct fl__trial *trial)
+{
+    if (!trial->is_sampling) {
+        trial->sample = (struct fl__trial_sample){0};
+        trial->is_sampling = fl__save_for_trial(node);
+        return;
+    }
+    trial->is_sampling = false;
+    if (!trial->sample.is_taken)
+        give_up(node, "it cannot save its state");
+    else if (trial->step == FL__TRIAL_REPLAYS)
+        judge_replay(node, trial);
+    else
+        judge_reference(node, trial);
+}
+
+void fl__trial_look(struct fl_node *node)
+{
+    struct fl__trial *trial = &node->release.tasks->trial;
+    const struct fl__snapshot_state *snapshots = &node->snapshots;
+    const struct fl__snapshot_id newest = fl__snapshot_files_newest(node);
+    const fl_index goal = trial->reference.id.index, hole = snapshots->first_hole;
+    /* The leader's snapshot would replace the history, so it waits unless the replay needs it. */
+    node->release.holds_offers = is_new_build(node) && hole == 0 && node->damaged == 0 &&
+                                 !snapshots->has_load_failed && !node->fatal.is_in_doubt;
+    if (snapshots->must_load || node->fatal.must_reload || fl__save_is_busy(node))
+        return;
+    if (node->release.loaded > goal || fl__fatal_is_void(node, goal) || snapshots->quarantine.outvoted != 0 ||
+        node->release.loaded < node->release.since) {
+        give_up(node, "its checkpoint is out of date");
+    } else if (trial->step == FL__TRIAL_LOADS && node->release.loaded != goal) {
+        give_up(node, "it cannot load its checkpoint");
+    } else if (node->fatal.halt.index != 0) {
+        fl__trial_fail(node, node->fatal.halt.index, false, node->applier.stuck);
+    } else if (hole != 0 && hole <= newest.index && node->applier.applied < newest.index &&
+               trial->from.index != newest.index) {
+        trial->from = newest;
+        fl__fatal_reload(node);
+    } else if (node->applier.applied == goal && fl__node_is_sure(node)) {
+        take_step(node, trial);
+    }
+}

@@ -1,0 +1,17 @@
+/* trial.h - judges a build at its start: does its replay reach the state that was saved before?
+ *
+ * The *reference* is the checkpoint, or a newer snapshot. A new build replays up to there from the oldest
+ * snapshot of this release, and an unchanged one from the newest. It passes if its results match, and its
+ * checksum is the stored one. Otherwise it loads the reference, because its checksum may merely have another
+ * form. A build that passes keeps a replayed state, so a faulty save() loses nothing. */
+#ifndef FL_HOST_RELEASE_TRIAL_H
+#define FL_HOST_RELEASE_TRIAL_H
+
+#include "host/release/tasks.h"
+
+void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference);
+void fl__trial_look(struct fl_node *node); /* Once a turn, until the trial is over. */
+/* The replay has failed at this entry, or has computed other results there. */
+void fl__trial_fail(struct fl_node *node, fl_index index, bool has_other_results, const char *why);
+
+#endif
