@@ -210,7 +210,7 @@ static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
     }
     const uint64_t due_us = fl__timer_find_due(dispatcher);
     const fl_time_us ended_at = fl__dispatcher_now(dispatcher);
-    dispatcher->queries.has_changed |= task->has_commands || sessions->lowest_version != lowest_version;
+    dispatcher->queries.has_changed |= task->last_write != 0 || sessions->lowest_version != lowest_version;
     fl__dispatcher_lock(dispatcher);
     dispatcher->timer.due_us = due_us;
     if (place > 0)
@@ -287,7 +287,8 @@ static bool survey(const struct fl_batch *batch, struct fl__batch_task *task)
         if (!entry->data)
             continue;
         task->has_timers |= head.kind == FL__PACK_TIMER;
-        task->has_commands |= head.kind == FL__PACK_COMMANDS || head.kind == FL__PACK_TIMER;
+        if (head.kind == FL__PACK_COMMANDS || head.kind == FL__PACK_TIMER)
+            task->last_write = entry->index;
         task->has_new_process |=
             head.kind == FL__PACK_REGISTRATION || (head.kind == FL__PACK_COMMANDS && head.number == 0);
     }
@@ -454,10 +455,10 @@ static void end_batches(struct fl__dispatcher *dispatcher)
         dispatcher->batch_count--;
         if (node)
             fl__agreement_merge(&node->fatal.crashes->agreement, &task->agreement);
-        if (node && (task->has_commands || task->has_new_process))
+        if (node && (task->last_write != 0 || task->has_new_process))
             fl__early_note_change(node, task->apply_us, task->has_new_process);
-        if (node && task->has_commands)
-            node->release.written = task->batch->entries[task->batch->count - 1].index;
+        if (node && task->last_write != 0)
+            node->release.written = task->last_write;
         if (task->is_unreadable)
             fl_batch_fail(task->batch, "no replica of this version of the library wrote the entry");
         else if (task->failure[0])
@@ -567,7 +568,7 @@ fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher)
     dispatcher->has_notice = false;
     fl__dispatcher_lock(dispatcher);
     for (;;) {
-        while (dispatcher->difference.index != 0)
+        while (dispatcher->difference.index != 0 && dispatcher->node->release.mode != FL__RELEASE_ON_TRIAL)
             report_difference(dispatcher, dispatcher->node);
         if (!fl__outbox_next_attempt(&dispatcher->outbox, now, &attempt))
             break;

@@ -49,7 +49,8 @@ struct fl__batch_task {
     fl_index last_void;
     struct fl__agreement agreement; /* The node's before the batch, and the applier's after it. */
     bool is_done;
-    bool has_commands, has_timers, has_new_process;
+    fl_index last_write; /* Its last entry with commands or a timer; 0: it has none. */
+    bool has_timers, has_new_process;
     fl_time_us apply_us;
     uint32_t applied_count;
     char failure[FL__PACK_FAILURE_SIZE]; /* Why the entry after these has failed; empty: none has. */

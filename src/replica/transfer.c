@@ -428,6 +428,7 @@ static int on_load(void *state, const void *data, size_t size)
     struct fl__dispatcher *dispatcher = state;
     fl__dispatcher_lock(dispatcher);
     dispatcher->queries.is_visible = false;
+    dispatcher->difference.index = 0; /* A trial has held it back, and now discards that state. */
     fl__dispatcher_unlock(dispatcher);
     if (!data)
         return reset(dispatcher);

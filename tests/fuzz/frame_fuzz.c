@@ -8,6 +8,7 @@
 #include "host/net/frame.h"
 #include "host/net/frame_kinds.h"
 #include "host/net/large_frames.h"
+#include "host/net/release_frame.h"
 #include "host/net/summary_frame.h"
 #include "host/net/view_frames.h"
 #include "log/records.h"
@@ -277,6 +278,17 @@ static void read_admin_frame(const struct fl__frame *frame)
     fl__buffer_release(&again);
 }
 
+static void read_release(const struct fl__frame *frame)
+{
+    struct fl__buffer out = {0};
+    struct fl__release_report report;
+    struct fl__release_record record;
+    if (fl__release_frame_get(frame, &report, &record) != FL_OK)
+        return;
+    fl_assert(fl__release_frame_put(&out, &report, &record) == FL_OK);
+    expect_same_meta(&out, frame, out.size - FL__FRAME_HEADER_SIZE);
+}
+
 static void read_summary(const struct fl__frame *frame)
 {
     struct fl__buffer out = {0};
@@ -328,6 +340,9 @@ static void read_frame(const struct fl__frame *frame)
         break;
     case FL__FRAME_CLOCKS:
         read_clocks(frame);
+        break;
+    case FL__FRAME_RELEASE:
+        read_release(frame);
         break;
     case FL__FRAME_SUMMARY:
         read_summary(frame);
@@ -392,6 +407,8 @@ static void receive_frame(struct input *input)
         kind = (uint8_t)(FL__FRAME_SUMMARY + choice % 3);
     else if (choice >= 248)
         kind = (uint8_t)(FL__FRAME_SLEEP + choice % 2);
+    else if (choice >= 246)
+        kind = FL__FRAME_RELEASE;
     size_t meta_size = number(input, 2);
     if (kind != FL__FRAME_MESSAGE || meta_size > input->left)
         meta_size = input->left;

@@ -1,0 +1,241 @@
+/* releases_test.c - replicas whose program changes: checkpoints, trials, standing by, switches and cuts. */
+#include "host/common/stamp.h"
+#include "support/abort_on_failure.h"
+#include "support/faulty_replicas.h"
+#include "support/tsan_close.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define PORT 24150
+
+static void restart(int n, const char *build, uint64_t step)
+{
+    faulty_stop(n);
+    faulty[n].options.build = build;
+    faulty[n].step = step;
+    faulty_start(n);
+}
+
+/* Afterwards each member has applied two writes with the build "a". */
+static void begin(int size, bool is_strict)
+{
+    faulty_begin(PORT, 1, size);
+    for (int n = 0; n < size; n++) {
+        faulty[n].application.is_canonical = true;
+        faulty[n].application.stops_if_results_differ = is_strict;
+        restart(n, "a", 1);
+    }
+    faulty_write(0);
+    faulty_write(0);
+    for (int n = 0; n < size; n++)
+        assert_int_equal(faulty_read(n), 2);
+}
+
+static struct fl_replica_status status_of(int n)
+{
+    struct fl_replica_status status;
+    assert_int_equal(fl_replica_watch_status(faulty[n].replica, 0, 0, &status), FL_OK);
+    return status;
+}
+
+static const char *checkpoint_of(int n, bool is_part)
+{
+    static char path[FL__PATH_MAX];
+    fl__checkpoint_path(faulty[n].directory, is_part, path);
+    return path;
+}
+
+static void assert_serves(int n, uint64_t value, const char *verdict)
+{
+    assert_int_equal(faulty_read(n), value);
+    assert_string_equal(look(n)->report.verdict, verdict);
+}
+
+/* Leaves the files of a member that was killed just after a third write. */
+static void write_without_checkpoint(void)
+{
+    restart(0, "a", 1);
+    assert_int_equal(mkdir(checkpoint_of(0, true), 0700), 0);
+    assert_int_equal(faulty_write(0), 3);
+    faulty_stop(0);
+    assert_true(has_logged(0, "cannot write its checkpoint"));
+    assert_int_equal(rmdir(checkpoint_of(0, true)), 0);
+}
+
+static void accept_cut(void *context, struct fl_node *node)
+{
+    assert_int_equal(fl_node_skip(node, *(fl_index *)context, FL_SKIP_ACCEPT, NULL), FL_OK);
+}
+
+TEST(test_a_lone_member_keeps_its_data_through_changes_and_a_rollback)
+{
+    for (int is_strict = 0; is_strict < 2; is_strict++) {
+        begin(1, is_strict);
+        restart(0, "b", 10);
+        assert_int_equal(faulty_write(0), 12);
+        restart(0, "b with a comment", 10);
+        assert_serves(0, 12, "passed");
+        restart(0, "c", 100);
+        assert_int_equal(faulty_read(0), 12);
+        restart(0, "d", 1000);
+        assert_int_equal(faulty_write(0), 1012);
+        restart(0, "a", 1);
+        assert_int_equal(faulty_write(0), 1013);
+        restart(0, "a", 1);
+        assert_serves(0, 1013, "unchanged");
+        faulty_end();
+    }
+}
+
+TEST(test_a_canary_stands_by_and_a_majority_takes_over)
+{
+    begin(3, true);
+    faulty_snapshot(2); /* The trial must begin before this one. */
+    restart(2, "b", 10);
+    AWAIT(status_of(2).is_standing_by);
+    assert_false(status_of(2).is_ready);
+    assert_int_not_equal(fl_replica_read_local(faulty[2].replica, "", 0, 100000, NULL, NULL), FL_OK);
+    assert_int_equal(faulty_write(0), 3);
+    faulty_snapshot(0);
+    const fl_index snapshot = look(0)->status.snapshot;
+    AWAIT(look(2)->status.snapshot >= snapshot);
+    restart(2, "a", 1);
+    assert_int_equal(faulty_write(2), 4);
+    restart(2, "b", 10);
+    faulty_stop(1);
+    assert_int_equal(faulty_write(0), 5);
+    restart(1, "b", 10);
+    assert_int_equal(faulty_write(2), 15);
+    AWAIT(status_of(0).is_standing_by);
+    restart(0, "b", 10);
+    for (int n = 0; n < 3; n++)
+        assert_int_equal(faulty_read(n), 15);
+    faulty_end();
+}
+
+TEST(test_a_build_with_another_checksum_passes_and_reads_locally_without_a_leader)
+{
+    begin(3, true);
+    for (int n = 0; n < 3; n++)
+        faulty_stop(n);
+    faulty_use_views(0);
+    faulty[0].application.version = 2;
+    restart(0, "refactored", 1);
+    assert_int_equal(fl_replica_read_local(faulty[0].replica, "", 0, PATIENCE_US, NULL, NULL), FL_OK);
+    restart(1, "a", 1);
+    assert_serves(0, 2, "passed");
+    assert_int_equal(faulty_write(1), 3);
+    assert_int_equal(look(0)->status.snapshot, 0);
+    faulty_end();
+}
+
+TEST(test_another_name_switches_without_a_checksum_or_a_history)
+{
+    begin(3, false);
+    faulty_stop(2);
+    faulty[2].directory[strlen(faulty[2].directory) - 2] = 'm'; /* An empty disk. */
+    for (int n = 2; n >= 1; n--) {
+        faulty[n].options.release = "v2";
+        faulty[n].application.is_canonical = false;
+        restart(n, faulty[n].name, 10);
+        AWAIT(n == 1 || (status_of(n).is_standing_by && look(0)->status.peer_count == 3));
+    }
+    assert_int_equal(faulty_write(2), 12);
+    assert_int_equal(faulty_write(1), 22);
+    faulty_end();
+}
+
+TEST(test_writes_that_no_checkpoint_has_need_the_old_build_or_an_operator)
+{
+    for (int accepts = 0; accepts < 2; accepts++) {
+        begin(1, true);
+        write_without_checkpoint();
+        restart(0, "b", 10);
+        AWAIT(look(0)->report.cut_at != 0);
+        fl_index cut_at = look(0)->report.cut_at;
+        assert_false(status_of(0).is_standing_by || status_of(0).is_ready);
+        if (accepts)
+            assert_int_equal(fl_replica_with_node(faulty[0].replica, accept_cut, &cut_at), FL_OK);
+        else
+            restart(0, "a", 1);
+        assert_int_equal(faulty_read(0), accepts ? 12 : 3);
+        restart(0, "b", 10);
+        assert_int_equal(faulty_write(0), accepts ? 22 : 13);
+        faulty_end();
+    }
+}
+
+TEST(test_an_unchanged_build_whose_replay_differs_keeps_its_checkpoint)
+{
+    begin(1, false);
+    restart(0, "a", 10);
+    assert_serves(0, 2, "differs");
+    assert_int_equal(faulty_write(0), 12);
+    restart(0, "b", 10);
+    assert_int_equal(faulty_read(0), 12);
+    faulty_end();
+}
+
+TEST(test_a_trial_that_only_reports_replays)
+{
+    begin(1, false);
+    faulty[0].options.trial_only_reports = true;
+    restart(0, "b", 10);
+    assert_serves(0, 20, "changed");
+    restart(0, "a", 1);
+    assert_serves(0, 2, "unchanged");
+    faulty_end();
+}
+
+TEST(test_a_missing_torn_or_damaged_checkpoint_stops_nothing)
+{
+    for (int harm = 0; harm < 3; harm++) {
+        begin(1, true);
+        faulty_stop(0);
+        const char *path = checkpoint_of(0, false);
+        const int file = open(path, O_WRONLY | O_CLOEXEC);
+        assert_true((harm == 0   ? unlink(path)
+                     : harm == 1 ? ftruncate(file, 5000)
+                                 : write(file, "x", 1)) >= 0);
+        close(file);
+        faulty_use_views(0);
+        restart(0, "refactored", 1);
+        assert_serves(0, 2, "none");
+        AWAIT(look(0)->report.checkpoint != 0);
+        assert_int_equal(look(0)->status.snapshot + look(0)->status.compacted, 0);
+        faulty_end();
+    }
+}
+
+TEST(test_a_checkpoint_survives_a_crash_in_its_promotion)
+{
+    char promoted[FL__PATH_MAX];
+    begin(1, true);
+    restart(0, "a", 1);
+    assert_int_equal(faulty_read(0), 2);
+    fl__snapshot_path(faulty[0].directory, look(0)->report.checkpoint, false, promoted, sizeof promoted);
+    faulty_stop(0);
+    assert_int_equal(rename(checkpoint_of(0, false), promoted), 0);
+    restart(0, "b", 10);
+    assert_int_equal(faulty_write(0), 12);
+    faulty_end();
+}
+
+TEST(test_a_majority_that_cannot_load_the_state_causes_no_switch)
+{
+    begin(3, true);
+    for (int n = 1; n < 3; n++) {
+        faulty[n].troubles[FL__CALLBACK_LOAD] = TROUBLE_FAILS;
+        faulty[n].options.release = "v2";
+        restart(n, "b", 10);
+        AWAIT(has_logged(n, "cannot load the state"));
+        assert_false(status_of(n).is_standing_by);
+    }
+    assert_int_equal(faulty_write(0), 3);
+    faulty[1].troubles[FL__CALLBACK_LOAD] = faulty[2].troubles[FL__CALLBACK_LOAD] = TROUBLE_NONE;
+    assert_int_equal(faulty_write(1), 13);
+    faulty_end();
+}
