@@ -1,19 +1,19 @@
 """Replicates a Python class with Raft: mark its methods with @write and @read, and open it with Replica."""
 from . import _native
 from ._classes import Stored
-from ._client import connect
+from ._client import connect, status
 from ._command import Command, command
 from ._errors import (Error, MethodError, NoResultError, NotYet, OpenError, RefusedError, UnknownOutcomeError,
                       WaitTimeoutError)
 from ._methods import Method, deadline, read, timer, write
 from ._proxy import Call, LocalResult
 from ._replica import TLS, Replica
-from ._status import Status
+from ._waiting import Status
 
 __version__ = _native.FL_VERSION_STRING
 __all__ = ["TLS", "Call", "Command", "Error", "LocalResult", "Method", "MethodError", "NoResultError", "NotYet",
            "OpenError", "RefusedError", "Replica", "Status", "Stored", "UnknownOutcomeError", "WaitTimeoutError",
-           "command", "connect", "deadline", "read", "timer", "write"]
+           "command", "connect", "deadline", "read", "status", "timer", "write"]
 
 for _name in __all__:  # Tracebacks and help() show the public names.
     globals()[_name].__module__ = __name__

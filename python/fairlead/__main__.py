@@ -21,6 +21,7 @@ OPTIONS = {
     "tls_ca": (str, "FILE", "the certificate of the cluster's CA"),
     "application": (str, "NAME", "the application's name, if not that of the class"),
     "version": (int, "N", "the application's version"),
+    "release": (str, "NAME", "this release's name; a member with another name stands by until a majority has it"),
     "election_timeout": (float, "SECONDS", "the time without a leader before an election"),
     "bootstrap_delay": (float, "SECONDS", "how long all members must be empty before they create a cluster"),
     "open_timeout": (float, "SECONDS", "how long to wait for a directory, port or socket that is in use"),
@@ -44,7 +45,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--learner", action="store_true", help="joins as a learner, which does not vote")
     add("--never-polls", action="store_true", help="turns busy polling off")
     add("--no-stops-if-results-differ", dest="stops_if_results_differ", action="store_false",
-        help="only reports a write that raises differently than it did for its caller")
+        help="only reports a failed trial, or a write that raises differently than it did for its caller")
     add("--log-level", choices=("error", "warning", "info", "debug"), default="info", help="the default is info")
     return parser
 

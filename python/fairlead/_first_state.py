@@ -2,6 +2,7 @@
 
 Until there is a snapshot, a restart replays the log. If __init__() or its arguments have changed meanwhile, that
 replay would give old writes another effect. So it begins from the recorded state, as it would from a snapshot.
+An attribute that was added after a snapshot begins from its recorded value too.
 """
 import contextlib
 import os
@@ -25,6 +26,8 @@ class FirstState:
             self._recorded = self._path.read_bytes()
             state.load(self._recorded)
             self._data = state.save(2)
+            if isinstance(state, Attributes):
+                state.first = self._data
         except FileNotFoundError:
             return
         except Exception as error:
@@ -37,9 +40,10 @@ class FirstState:
             self.warning = "keeps the state's values, although __init__() now sets others. Change them with a write"
 
     def record(self) -> None:
-        """Before the first write. Neither a full nor a hung disk may stop that write."""
+        """Before the first write or save. Neither a full nor a hung disk may stop these."""
         if self._recorded in (self._data, None):
             return
+        self._recorded = self._data
         writer = threading.Thread(target=self._write, name="fairlead-first-state", daemon=False)
         try:
             writer.start()

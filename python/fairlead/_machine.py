@@ -22,6 +22,7 @@ from ._waiting import NO_LIMIT_US, TICKET_SIZE, OpenRead
 
 CHECKED_READS_MAX = 20
 CHECKED_SIZE_MAX = 64 << 10  # Bytes.
+EMPTY_STATE_LEVEL = 2**32 - 1  # See fl_output_level().
 LARGE_SIZE = 1 << 20  # Bytes of a snapshot.
 OWN_FROZEN_MAX = 1000  # Objects that the interpreter freezes by itself. With more, the program has called gc.freeze().
 Pack = list[tuple[bytes, int]]  # Each command, and its seed.
@@ -67,6 +68,7 @@ class Machine:
         self._size = 0  # Of the state, when it was last saved or loaded.
         self._checked_reads = collections.Counter[str]()
         self.first_state: FirstState | None = None
+        self._replayed: tuple[int, dict[str, int]] | None = None  # In a trial: the checksums of the state and its parts.
         self._log = log
         self._watch = Watch(log)
         self._classes, self._read_classes = Classes(cls, is_state=True), Classes(cls)
@@ -226,14 +228,16 @@ class Machine:
                     self._run_timer_method("timer")
             return True
         except BaseException:
-            self._log.exception("stops at entry %d, because the method with @fairlead.deadline or @fairlead.timer has "
-                                "raised. No write is lost. Restart it with a corrected class", entry[2])
+            self._log.exception("cannot apply entry %d, because the method with @fairlead.deadline or @fairlead.timer "
+                                "has raised. No write is lost", entry[2])
             return False
 
     def save(self, level: int) -> bytes | None:
         try:
             if self._has_applied:
                 self.state.check_class()
+            elif self.first_state and level != EMPTY_STATE_LEVEL:
+                self.first_state.record()
             with _without_collections():
                 data = self.state.save(_codec.format_at(level))
             self.checksum, self._size = self.state.checksum, len(data)
@@ -252,3 +256,18 @@ class Machine:
         except Exception as error:
             self._log.error("cannot load a snapshot: %s", error, exc_info=not isinstance(error, StateError))
             return False
+
+    def trial(self, is_checkpoint: bool) -> tuple[bool, str]:
+        """Gets the replayed state, and then the checkpoint. Returns True and what differs, or False and the reason."""
+        replayed, self._replayed = self._replayed, None
+        if not is_checkpoint:
+            self._replayed = self.checksum, self.state.checksums_of_parts()
+        if not is_checkpoint or replayed and replayed[0] == self.checksum:
+            return True, ""
+        if self.state.has_converted:
+            return False, "the form of __getstate__() has changed"
+        if not replayed:
+            return True, ""
+        names = sorted({name for name, _ in replayed[1].items() ^ self.state.checksums_of_parts().items()})
+        return True, ("the state differs" if not names else f"the attribute {names[0]} differs" if len(names) == 1 else
+                      f"the attributes {', '.join(names)} differ")

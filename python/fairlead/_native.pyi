@@ -37,6 +37,7 @@ def open(machine_name_version_checksum_strict_timer: tuple[object, str, int, int
          directory_name_members_listen_admin_insecure_never_learner: tuple[
              bytes, str, str, str | None, str | None, bool, bool, bool],
          never_polls: bool,
+         release_build: tuple[str | None, str],
          certificate_key_ca: tuple[bytes, ...],
          queue_election_quiet_log_source: tuple[int, int, int, int, int], /) -> tuple[int, bytes, Handle]:
     """Returns a code, the cause of an error, and the replica. Log lines have their level as their id."""
@@ -46,7 +47,7 @@ def submit(replica: Handle, inbox: Inbox, id: int, kind: int, data: bytes, timeo
     """`kind` is WRITE, READ or LOCAL_READ. Unless it fails, the inbox later gets one message with this id."""
 
 
-def watch_status(replica: Handle, seen: int, /) -> tuple[int, tuple[int, int, str | None, bool, bool, bool]]:
+def watch_status(replica: Handle, seen: int, /) -> tuple[int, tuple[int, int, str | None, bool, bool, bool, bool]]:
     """Waits until `change` is above `seen`. Returns a code, and the fields of a Status."""
 
 

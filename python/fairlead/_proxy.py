@@ -100,4 +100,5 @@ def make_proxy(cls: type[T], connection: Connection, timeout: float | None) -> T
                                  "can change the state")
         properties[name + "="](value)
 
-    return cast(T, type(cls.__name__, (), {**calls, "__getattr__": get, "__setattr__": put})())
+    return cast(T, type(cls.__name__, (), {**calls, "__getattr__": get, "__setattr__": put,
+                                           "__fairlead_connection__": connection})())

@@ -8,13 +8,13 @@ import logging
 import os
 import threading
 import time
-import zlib
 from collections.abc import Callable, Mapping, MutableMapping, Sequence
 from concurrent.futures import Future
 from pathlib import Path
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from . import _native
+from ._build import build_of
 from ._errors import OpenError, error_for
 from ._first_state import FirstState
 from ._machine import Machine
@@ -22,8 +22,8 @@ from ._methods import check_version
 from ._proxy import make_proxy
 from ._server import Server
 from ._socket import resolve
-from ._status import Status, Watcher
-from ._waiting import Connection, to_microseconds
+from ._status import Watcher
+from ._waiting import Connection, Status, to_microseconds
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -54,14 +54,6 @@ def _list_members(members: object) -> str:
     return members
 
 
-def _source_id(cls: type) -> int:
-    """Changes with the class's file, so that a fixed class retries an entry that has crashed the process."""
-    try:
-        return zlib.crc32(Path(inspect.getfile(cls)).read_bytes())
-    except (OSError, TypeError):
-        return 0
-
-
 class Replica(Generic[T]):
     """One member of a cluster that replicates an instance of `cls`. `with` gives its proxy, and closes it.
 
@@ -77,7 +69,8 @@ class Replica(Generic[T]):
                  queue_size_max: int = 256 << 20, stops_if_results_differ: bool = True,
                  never_bootstraps: bool = False, learner: bool = False, args: Sequence[object] = (),
                  kwargs: Mapping[str, object] | None = None, socket: PathText | None = None,
-                 socket_group: str | int | None = None, open_timeout: float = 10.0, never_polls: bool = False) -> None:
+                 socket_group: str | int | None = None, open_timeout: float = 10.0, never_polls: bool = False,
+                 release: str | None = None) -> None:
         if not inspect.isbuiltin(threading.get_ident):
             raise OpenError("Replica() needs real threads, which gevent or eventlet has replaced. Run the member with "
                             "`python -m fairlead`, without monkey patching, and call it with fairlead.connect()")
@@ -100,7 +93,8 @@ class Replica(Generic[T]):
         machine = self._make_machine()
         version = max(check_version("version", version), *(method.since for method in machine.methods.values()))
         members = _list_members(members)
-        for option, text in {"name": name, "admin": admin, "listen": listen, "application": application}.items():
+        for option, text in {"name": name, "admin": admin, "listen": listen, "application": application,
+                             "release": release}.items():
             if not isinstance(text, str | None):
                 raise TypeError(f"`{option}` must be a str, not {text!r}")
         Path(directory).parent.mkdir(parents=True, exist_ok=True)
@@ -112,15 +106,17 @@ class Replica(Generic[T]):
         self._is_closing = False
         self._closed = threading.Event()
         self._opened: Future[Connection] = Future()
+        build = build_of(cls)
         options = ((application, version, machine.state.checksum_format, stops_if_results_differ,
                     bool(machine.timer_methods)),
                    (self._lines, 3 if self._log.isEnabledFor(logging.DEBUG) else 2),
                    (os.fsencode(directory), name, members, listen, admin, insecure, never_bootstraps, learner),
                    never_polls,
+                   (release, build),
                    tuple(map(os.fsencode, tls or ("", "", ""))),
                    (queue_size_max, to_microseconds("election_timeout", election_timeout),
                     0 if bootstrap_delay is None else to_microseconds("bootstrap_delay", bootstrap_delay),
-                    log_size_max, _source_id(cls) + version))
+                    log_size_max, int(build[:8], 16) + version))
         self._thread = threading.Thread(target=self._run, args=options, name=f"fairlead-{name}", daemon=True)
         self._thread.start()
         try:
@@ -221,7 +217,7 @@ class Replica(Generic[T]):
 
     def status(self) -> Status:
         """Who leads, and whether this member serves. It never waits."""
-        return self._watcher.status()
+        return self._opened.result().status()
 
     def next_status(self, seen: Status, timeout: float | None = None) -> Status:
         """Waits until the status has changed since `seen`, and returns the present one. Raises WaitTimeoutError."""

@@ -13,10 +13,11 @@ import threading
 from _socket import MSG_NOSIGNAL, SHUT_RD, SHUT_RDWR, SOMAXCONN
 from collections.abc import Callable
 
+from . import _codec
 from ._errors import Error, OpenError, RefusedError
-from ._proxy import Connection
-from ._socket import (CHUNK_SIZE, HELLO, LOCAL_READ, MAGIC, READ, REPLY, REQUEST, REQUEST_SIZE_MAX, WRITE, Socket,
-                      encode_error, until_ready)
+from ._socket import (CHUNK_SIZE, HELLO, LOCAL_READ, MAGIC, READ, REPLY, REQUEST, REQUEST_SIZE_MAX, STATUS, WRITE,
+                      Socket, encode_error, until_ready)
+from ._waiting import Connection
 
 CONNECTIONS_MAX = 4096
 BUFFERED_SIZE_MAX = 256 << 20  # Of all requests and replies that are larger than CHUNK_SIZE.
@@ -158,6 +159,8 @@ class Server:
                 raise RefusedError(f"the member at {self._path} runs the application {self._application!r}, not "
                                    f"{data[:100].decode(errors='replace')!r}. Pass its class, or its `application`, "
                                    "to connect()", "FL_ECLUSTER")
+        elif kind == STATUS:
+            result = _codec.encode(self._connection.status()._asdict(), "")
         elif kind == WRITE:
             self._check_call(data, False)
             self._idle.pop(socket, None)
@@ -178,7 +181,7 @@ class Server:
                 try:
                     await self._send(socket, await self._answer(socket, (HELLO,)))
                     while True:
-                        await self._send(socket, await self._answer(socket, (WRITE, READ, LOCAL_READ)))
+                        await self._send(socket, await self._answer(socket, (WRITE, READ, LOCAL_READ, STATUS)))
                 except Error as error:
                     await self._send(socket, encode_error(error))
         finally:

@@ -7,6 +7,7 @@ Each is a header and `size` bytes. Numbers are little-endian.
 
 The first request is HELLO, with the application's name. The others hold an encoded call. With the outcome 0, a reply
 holds what the method has returned or raised. Outcome N is the Nth of ERRORS, with its code, a space and its text.
+STATUS holds nothing, and its reply is a dict of the status' fields.
 A member runs no request that it has not received completely.
 """
 import _socket
@@ -20,7 +21,7 @@ from ._errors import Error, NoResultError, RefusedError, UnknownOutcomeError, Wa
 MAGIC = b"FLp1"
 REQUEST = struct.Struct("<4sBQQ")
 REPLY = struct.Struct("<4sBdQ")
-HELLO, WRITE, READ, LOCAL_READ = range(4)
+HELLO, WRITE, READ, LOCAL_READ, STATUS = range(5)
 ERRORS = (RefusedError, UnknownOutcomeError, NoResultError, WaitTimeoutError)
 REQUEST_SIZE_MAX = 64 << 20
 CHUNK_SIZE = 64 << 10

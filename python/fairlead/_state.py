@@ -46,6 +46,7 @@ class State:
         self.instance = self.class_data.new_instance()
         self.checksum = 0  # Of the state that was saved last.
         self.checksum_format = 0  # Members compare their states only if this is equal, and not 0.
+        self.has_converted = False  # The state that was loaded last had another form.
         self._cls = cls
         self._classes = classes
         self._log = log
@@ -72,6 +73,10 @@ class State:
             raise StateError(str(error), "If the attribute is no state, list its name in `__fairlead_local__ = [...]` "
                              "in the class's body") from None
 
+    def _checksums_of(self, parts: dict[str, Any], is_ordered: bool = True) -> dict[str, int]:
+        return {name: _codec.encode_with_checksum([{name: value}], "", self._classes, is_state=True,
+                                                  is_ordered=is_ordered).checksum for name, value in parts.items()}
+
     def _read(self, data: bytes) -> tuple[set[str], set[str], list[int] | None, Any]:
         self.instance = None  # Frees the old state first.
         declared, unchanged, state = _codec.decode(data, self._classes)
@@ -91,11 +96,16 @@ class Attributes(State):
         self._names = set(self._replicated())
         # A copy shares nothing with a global, a default or an argument, which writes would otherwise change.
         self._initial = self._save([[], [], self._replicated()])
+        self.first = self._initial  # FirstState replaces it by the values with which this member has begun.
         self._renamed = renamed_in(cls, self._names) | dict.fromkeys(self._local)
         self._compare_with([self._names, self._renamed])
 
     def _replicated(self) -> dict[str, Any]:
         return {name: value for name, value in sorted(vars(self.instance).items()) if name not in self._local}
+
+    def checksums_of_parts(self) -> dict[str, int]:
+        return self._checksums_of({name: value for name, value in self._replicated().items()
+                                   if name not in self._cached})
 
     def save(self, form: int) -> bytes:
         state, unchanged = self._replicated(), []
@@ -110,7 +120,7 @@ class Attributes(State):
         return data
 
     def load(self, data: bytes) -> None:
-        """Another version of the class may have saved it. Attributes that it lacked get their initial values."""
+        """Another version of the class may have saved it. Attributes that it lacked get their first values."""
         declared, unchanged, form, state = self._read(data)
         if form and form[0] or type(state) is not dict:
             raise StateError("it holds the result of __getstate__(), and this class has no __setstate__() to read it",
@@ -136,8 +146,8 @@ class Attributes(State):
         self.instance = self.class_data.new_instance()
         self.instance.__dict__ = (
             {name: value for name, value in vars(self.instance).items() if name in self._local} |
-            {name: value for name, value in _codec.decode(self._initial, self._classes)[2].items()
-             if name not in deleted} | {new: state[old] for new, old in sorted(loaded.items())})
+            {name: value for name, value in _codec.decode(self.first, self._classes)[2].items()
+             if name in self._names - deleted} | {new: state[old] for new, old in sorted(loaded.items())})
 
 
 class Converted(State):
@@ -180,6 +190,12 @@ class Converted(State):
             self._log.error("a snapshot loses the changes of the attributes %s. Keep them with __getstate__() and "
                             "__setstate__(); if they are no state, list them in `__fairlead_local__`", dropped)
 
+    def checksums_of_parts(self) -> dict[str, int]:
+        """Only the parts that have the name of an attribute."""
+        state = self.instance.__getstate__()
+        return self._checksums_of({name: state[name] for name in getattr(self.instance, "__dict__", ())
+                                   if type(state) is dict and name in state}, is_ordered=False)
+
     def save(self, form: int) -> bytes:
         data = self._save([[], [self._form], self.instance.__getstate__()], form, is_ordered=False)
         if len(data) <= TRIAL_SIZE_MAX:
@@ -189,6 +205,7 @@ class Converted(State):
     def load(self, data: bytes) -> None:
         declared, _, form, state = self._read(data)
         version = form[0] if form else 0 if declared else 1
+        self.has_converted = form != self._form
         held = f"version {version} of the state" if version else f"a dict of the attributes {list(state)}"
         if form and form != self._form and not (self._takes_version and version < self._form[0]):
             raise StateError(f"it holds {held}, and __getstate__() now returns another form", "Restart with `def "

@@ -1,23 +1,11 @@
-"""A member's status, and the waits for its change. One thread watches for all callers."""
+"""The waits for a change of a member's status. One thread watches for all callers."""
 import contextlib
 import threading
 from collections.abc import Iterator
 from concurrent.futures import Future, InvalidStateError
-from typing import NamedTuple
 
-from . import _native
-from ._errors import Error, error_for
-from ._waiting import Connection
-
-
-class Status(NamedTuple):
-    """What a member believes. Leading is no lock: a leader that was paused still believes that it leads."""
-    change: int  # Rises whenever another field changes.
-    term: int
-    leader: str | None  # Its name. None: no leader is known.
-    is_leader: bool  # This member leads, and is ready.
-    is_ready: bool  # Its state was recently current, and no method is stuck.
-    is_removed: bool
+from ._errors import Error
+from ._waiting import Connection, Status
 
 
 class Watcher:
@@ -25,13 +13,6 @@ class Watcher:
         self._connection = connection
         self._waiters: dict[Future[None], int] = {}  # With the `change` that each has seen.
         self._unstarted = [threading.Thread(target=self._run, name=f"fairlead-{name}-status", daemon=True)]
-
-    def status(self, seen: int = 0) -> Status:
-        """Blocks until `change` is above `seen`."""
-        code, fields = _native.watch_status(self._connection.handle(), seen)
-        if code:
-            raise error_for(code)
-        return Status(*fields)
 
     def _wake(self, change: float) -> None:
         for waiter, seen in self._waiters.copy().items():
@@ -43,7 +24,7 @@ class Watcher:
         change = 0
         with contextlib.suppress(Error):  # The replica has stopped. Each waiter gets that error from status().
             while True:
-                change = self.status(change).change
+                change = self._connection.status(change).change
                 self._wake(change)
         self._wake(float("inf"))
 
@@ -53,7 +34,7 @@ class Watcher:
         waiter: Future[None] = Future()
         try:
             self._waiters[waiter] = seen.change  # Before the next line, so that no change is missed.
-            if (change := self.status().change) > seen.change:
+            if (change := self._connection.status().change) > seen.change:
                 self._wake(change)
             with contextlib.suppress(IndexError):
                 self._unstarted.pop().start()

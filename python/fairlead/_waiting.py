@@ -1,10 +1,12 @@
 """Submits encoded calls to a replica, and waits for their outcomes: in a thread, or in an event loop."""
 import asyncio
+import contextlib
 import itertools
 import math
 import threading
 import time
 import weakref
+from typing import NamedTuple
 
 from . import _native
 from ._errors import Error, error_for
@@ -17,6 +19,17 @@ GRACE = 0.25
 RENEWAL_US = 600_000_000  # See OpenRead.
 TICKET_SIZE = 8
 _tickets = itertools.count()
+
+
+class Status(NamedTuple):
+    """What a member believes. Leading is no lock: a leader that was paused still believes that it leads."""
+    change: int  # Rises whenever another field changes.
+    term: int
+    leader: str | None  # Its name. None: no leader is known.
+    is_leader: bool  # This member leads, and is ready.
+    is_ready: bool  # Its state was recently current, and no method is stuck.
+    is_removed: bool
+    is_standing_by: bool = False  # Its build has changed the logic, and waits until a majority has that build.
 
 
 def to_microseconds(name: str, seconds: float | None) -> int:
@@ -82,6 +95,21 @@ class Connection:
         """The replica's memory is freed as soon as no call uses it."""
         self._handle = None
 
+    def status(self, seen: int = 0) -> Status:
+        """Blocks until `change` is above `seen`."""
+        code, fields = _native.watch_status(self.handle(), seen)
+        if code:
+            raise error_for(code)
+        return Status(*fields)
+
+    def _explain(self, error: Error) -> Error:
+        """The library has no code of its own for a call that has waited on a standby."""
+        with contextlib.suppress(Error):
+            if error.code in ("FL_EUNAVAILABLE", "FL_EDAMAGED") and self.status().is_standing_by:
+                error.args = ("this member stands by, because it has another release than the cluster runs; nothing "
+                              "was done. It serves once a majority has its build. `fairlead status` has the details",)
+        return error
+
     def call(self, kind: int, data: bytes, timeout_us: int) -> bytes:
         inbox, _ = _native.create_inbox(False)
         deadline = time.monotonic() + timeout_us / 1e6 + GRACE
@@ -95,7 +123,7 @@ class Connection:
                 slice_ms = math.ceil(min(left, 3600) * 1000)
         _, code, result = messages[0]
         if code:
-            raise error_for(code)
+            raise self._explain(error_for(code))
         return result
 
     async def call_async(self, kind: int, data: bytes, timeout_us: int) -> bytes:
@@ -111,6 +139,8 @@ class Connection:
             loop.call_later(GRACE, calls.watch)
         try:
             return await future
+        except Error as error:
+            raise self._explain(error)
         finally:  # The future of a canceled call would keep its loop alive.
             calls.open.pop(number, None)
 

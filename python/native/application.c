@@ -225,6 +225,21 @@ static uint64_t checksum(void *machine)
     return value;
 }
 
+bool fl__python_trial(void *machine, bool is_checkpoint, char *text, size_t size)
+{
+    const PyGILState_STATE lock = PyGILState_Ensure();
+    PyObject *result = PyObject_CallMethod(machine, "trial", "N", PyBool_FromLong(is_checkpoint));
+    int has_verdict = true;
+    const char *detail;
+    if (result && PyArg_ParseTuple(result, "ps", &has_verdict, &detail))
+        (void)snprintf(text, size, "%s", detail);
+    else
+        PyErr_WriteUnraisable(NULL);
+    Py_XDECREF(result);
+    PyGILState_Release(lock);
+    return has_verdict;
+}
+
 struct fl_application fl__python_application(PyObject *machine, uint16_t checksum_format, bool has_timer)
 {
     return (struct fl_application){.state = machine,

@@ -56,7 +56,7 @@ static void destroy_handle(PyObject *capsule)
 static PyObject *open_replica(PyObject *module, PyObject *args)
 {
     struct python_replica parsed = {0};
-    struct fl_replica_options options = {.log = on_line, .tune = tune};
+    struct fl_replica_options options = {.log = on_line, .tune = tune, .trial = fl__python_trial};
     struct fl_error_report report;
     const char *application_name, *certificate, *key, *ca;
     unsigned version;
@@ -64,11 +64,11 @@ static PyObject *open_replica(PyObject *module, PyObject *args)
     int insecure, never_polls, is_strict, has_timer;
     unsigned long long queue_size_max;
     (void)module;
-    if (!PyArg_ParseTuple(args, "(OsIHpp)(Oi)(ysszzppp)p(yyy)(KKKKK)", &parsed.machine, &application_name,
+    if (!PyArg_ParseTuple(args, "(OsIHpp)(Oi)(ysszzppp)p(zs)(yyy)(KKKKK)", &parsed.machine, &application_name,
                           &version, &checksum_format, &is_strict, &has_timer, &parsed.log_capsule,
                           &parsed.log_level, &options.directory, &options.name, &options.members,
                           &options.listen, &options.admin, &insecure, &parsed.never_bootstraps,
-                          &parsed.is_learner, &never_polls, &certificate, &key, &ca, &queue_size_max,
+                          &parsed.is_learner, &never_polls, &options.release, &options.build, &certificate, &key, &ca, &queue_size_max,
                           &parsed.election_timeout_us, &parsed.quiet_us, &parsed.log_size_max,
                           &parsed.source_id) ||
         !(parsed.log = fl__inbox_of(parsed.log_capsule)))
@@ -87,6 +87,7 @@ static PyObject *open_replica(PyObject *module, PyObject *args)
     application.name = application_name;
     application.version = version;
     options.context = handle;
+    options.trial_only_reports = !is_strict;
     options.insecure = insecure;
     options.never_polls = never_polls;
     options.queue_size_max = queue_size_max;
@@ -136,10 +137,10 @@ static PyObject *watch_status(PyObject *module, PyObject *args)
     PyThreadState *thread = PyEval_SaveThread();
     const int result = fl_replica_watch_status(handle->replica, seen, UINT64_MAX, &status);
     PyEval_RestoreThread(thread);
-    return Py_BuildValue("i(KKzNNN)", result, (unsigned long long)status.change,
+    return Py_BuildValue("i(KKzNNNN)", result, (unsigned long long)status.change,
                          (unsigned long long)status.term, status.leader[0] ? status.leader : NULL,
                          PyBool_FromLong(status.is_leader), PyBool_FromLong(status.is_ready),
-                         PyBool_FromLong(status.is_removed));
+                         PyBool_FromLong(status.is_removed), PyBool_FromLong(status.is_standing_by));
 }
 
 static PyObject *stop(PyObject *module, PyObject *capsule)
