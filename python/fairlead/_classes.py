@@ -53,7 +53,7 @@ def _enum_class(cls: Any, name: str) -> StoredClass:
         operator.or_, map(member, parts[1]), cls(parts[0])), cls)
 
 
-def _stored_class(cls: Any, save: Any, load: Any, name: str | None) -> StoredClass:
+def _stored_class(cls: Any, save: Any, load: Any, name: str | None, on_unknown: Callable[[str], None]) -> StoredClass:
     name = name or cls.__qualname__.rpartition("<locals>.")[2]
     if save and load:
         return StoredClass(name, lambda value: [save(value)], None, lambda parts: load(parts[0]), cls)
@@ -62,7 +62,7 @@ def _stored_class(cls: Any, save: Any, load: Any, name: str | None) -> StoredCla
     fields = fields_of(cls)
     if save or load or fields is None and has_base_in_c(cls):
         raise TypeError(f"{cls.__qualname__} needs both functions: fairlead.Stored({cls.__name__}, save, load)")
-    record, layout = Record(cls, fields), tuple(fields or ())
+    record, layout = Record(cls, fields, lambda field: on_unknown(f"{name}.{field}")), tuple(fields or ())
     if issubclass(cls, tuple):
         return StoredClass(name, record.save, None, record.load_tuple, cls, layout)
     return StoredClass(name, record.save, functools.partial(object.__new__, cls), record.load, cls, layout)
@@ -126,9 +126,12 @@ def _find_classes(root: type, listed: list[type]) -> Iterator[type]:
 
 class Classes(dict[type | str, StoredClass]):
     """Maps both types and stored names. `is_state`: the values that are loaded with it become part of the state."""
+    notes = bytearray()  # For a call that is encoded with it: see _field_notes.py.
 
     def __init__(self, root: type = object, is_state: bool = False) -> None:
         self.module, self._root = root.__module__, root
+        self.unknown_fields: set[str] = set()  # Such as "Job.owner": the state has got it, and the class lacks it.
+        on_unknown = self.unknown_fields.add if is_state else lambda field: None
         self._rivals: dict[str, list[type]] = {}
         listed = [item if isinstance(item, Stored) else Stored(item)
                   for base in reversed(root.__mro__) for item in vars(base).get("__fairlead_types__", ())]
@@ -137,13 +140,14 @@ class Classes(dict[type | str, StoredClass]):
         self[StateDefaultDict] = defaults = StoredClass(
             "collections.defaultdict", self._save_defaults, StateDefaultDict if is_state else collections.defaultdict,
             self._load_defaults, collections.defaultdict)
-        for stored in (*STORED, defaults, *(_stored_class(*item) for item in listed if item.cls not in self)):
+        for stored in (*STORED, defaults,
+                       *(_stored_class(*item, on_unknown) for item in listed if item.cls not in self)):
             self._add(stored)
         for cls in _find_classes(root, [item.cls for item in listed]):
             self._rivals.setdefault(cls.__qualname__.rpartition("<locals>.")[2], []).append(cls)
         for name, (cls, *others) in self._rivals.items():
             if not others and name not in self:
-                self._add(_stored_class(cls, None, None, name))
+                self._add(_stored_class(cls, None, None, name, on_unknown))
 
     def _add(self, stored: StoredClass) -> None:
         if self.setdefault(stored.name, stored).cls is not stored.cls:

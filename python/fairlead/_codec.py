@@ -81,6 +81,7 @@ def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[st
 
     If it needs format 2, it is wrapped as [name, 2**32 + since, [its bytes], {}]. Version 0.8.0 refuses that as the
     call of a later version, and so does Machine below level 16. So the caller need not know the level.
+    The notes of _field_notes.py may follow the bytes in their list. Version 0.9.0 ignores them.
     """
     call, names = [name, since, list(args), kwargs], ("", "", f"{name}(): args", f"{name}(): kwargs")
     try:
@@ -88,7 +89,8 @@ def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[st
             return encoded[0]
     except TypeError:
         encode_with_checksum(call, "", classes, 1, names=names)
-    return encode([name, _WRAPPED + since, [encode_with_checksum(call, "", classes, names=names).data], {}], "", form=1)
+    data = encode_with_checksum(call, "", classes, names=names).data
+    return encode([name, _WRAPPED + since, [data, bytes(classes.notes)] if classes.notes else [data], {}], "", form=1)
 
 
 def open_call(data: bytes, classes: Classes) -> tuple[str, int, int, Any, Any]:

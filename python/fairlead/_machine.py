@@ -10,7 +10,7 @@ import threading
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from . import _codec, _command, _outcomes
+from . import _codec, _command, _field_notes, _outcomes
 from ._classes import Classes
 from ._determinism import Watch
 from ._errors import NotYet, RefusedError
@@ -68,10 +68,13 @@ class Machine:
         self._size = 0  # Of the state, when it was last saved or loaded.
         self._checked_reads = collections.Counter[str]()
         self.first_state: FirstState | None = None
-        self._replayed: tuple[int, dict[str, int]] | None = None  # In a trial: the checksums of the state and its parts.
+        # In a trial: the checksum of the replayed state, those of its parts, and its gaps.
+        self._replayed: tuple[int, dict[str, int], dict[str, int]] | None = None
         self._log = log
         self._watch = Watch(log)
         self._classes, self._read_classes = Classes(cls, is_state=True), Classes(cls)
+        self._translator_for = functools.lru_cache(functools.partial(_field_notes.translator_for, self._classes))
+        self._reported_fields: set[str] = set()
         if not self.methods:
             raise TypeError(f"{cls.__qualname__} has no method with @fairlead.write or @fairlead.read")
         try:
@@ -97,6 +100,8 @@ class Machine:
         try:
             name, since, form, args, kwargs = _codec.open_call(data, self._read_classes)
             method = self._find_method(name, is_read)
+            if form == 2 and (type(args) is not list or set(map(type, args)) != {bytes}):
+                raise _CannotApply("it is malformed")
             args, kwargs = _codec.arguments_of(form, args, kwargs, self._read_classes)
             if data[0] == 2 or (type(since), type(args), type(kwargs)) != (int, list, dict) or since < method.since:
                 raise _CannotApply(f"its {name}() is of another version")
@@ -107,7 +112,22 @@ class Machine:
             raise RefusedError(f"the member cannot run this call: {cause_of(error)}. Run the caller and all members "
                                "with the same classes", "FL_EINVAL") from None
 
-    def _run(self, data: bytes, lowest_version: int, form: int, is_read: bool) -> Result:
+    def _unwrap(self, name: str, parts: list[bytes], level: int) -> tuple[list[Any], dict[str, Any]]:
+        """The arguments of a write in format 2."""
+        data, unknown = parts[0], self._classes.unknown_fields
+        if level >= _field_notes.LEVEL and parts[1:] and (translator := self._translator_for(parts[1])) is not None:
+            data = _codec.encode(_codec.decode(data, translator), "", translator)
+        count = len(unknown)
+        _, _, args, kwargs = _codec.decode(data, self._classes)
+        if len(unknown) > count and (new := unknown - self._reported_fields):
+            self._reported_fields |= new
+            self._log.error("%s() has a value in the field %s, which this member's class lacks, and may lose. If the "
+                            "field is new, upgrade this member, and give such fields a value only in writes with "
+                            "`since`. If it was removed, list it in `__fairlead_renamed__`",
+                            name, " and ".join(sorted(new)))
+        return args, kwargs
+
+    def _run(self, data: bytes, lowest_version: int, form: int, is_read: bool, level: int = 0) -> Result:
         classes = self._read_classes if is_read else self._classes
         name, since, needed_form, args, kwargs = _codec.open_call(data, classes)
         if needed_form > form:
@@ -118,7 +138,9 @@ class Machine:
                                         f"{lowest_version}. Upgrade that member, or remove it; nothing was done")
         method = self._find_method(name, is_read)
         try:
-            args, kwargs = _codec.arguments_of(needed_form, args, kwargs, classes)
+            if needed_form == 2:
+                args, kwargs = (_codec.arguments_of(2, args, kwargs, classes) if is_read else
+                                self._unwrap(name, args, level))
         except Exception as error:
             self._log.error("cannot load the arguments of %s(). If its classes are older than the caller's, upgrade "
                             "them. Otherwise: %s", name, error)
@@ -158,20 +180,20 @@ class Machine:
         self._checked_reads[read] += 1
         return self._try_checksum() if self._checked_reads[read] <= CHECKED_READS_MAX else None
 
-    def _begin_change(self) -> None:
+    def _begin_change(self, entry: Entry) -> None:
         if not self._has_applied and self.first_state:
             self.first_state.record()
-        self.thread, self._has_applied = threading.get_ident(), True
+        self.thread, self._has_applied, self.state.index = threading.get_ident(), True, entry[2]
 
     def apply(self, pack: Pack, entry: Entry) -> list[Result] | str:
         """Returns the results, or why this member must stop at the entry."""
         results, form = [], _codec.format_at(entry[6])
-        self._begin_change()
+        self._begin_change(entry)
         try:
             with _command_of(entry) as command:
                 for data, seed in pack:
                     command._seed, command._random, command._uuid_count = seed, None, 0
-                    results.append(self._run(data, entry[3], form, False))
+                    results.append(self._run(data, entry[3], form, False, entry[6]))
         except _CannotApply as error:
             return str(error)
         return results
@@ -221,7 +243,7 @@ class Machine:
 
     def timer(self, entry: Entry, seed: int) -> bool:
         """No caller gets a timer's exception, so the members cannot compare it. It stops this member at the entry."""
-        self._begin_change()
+        self._begin_change(entry)
         try:
             if self._deadline_us() <= entry[0]:
                 with _command_of(entry, seed):
@@ -247,6 +269,9 @@ class Machine:
                             exc_info=not isinstance(error, StateError))
             return None
 
+    def gap_count(self) -> int:
+        return len(self.state.gaps)
+
     def load(self, data: bytes) -> bool:
         try:
             with _without_collections(len(data)):
@@ -261,13 +286,15 @@ class Machine:
         """Gets the replayed state, and then the checkpoint. Returns True and what differs, or False and the reason."""
         replayed, self._replayed = self._replayed, None
         if not is_checkpoint:
-            self._replayed = self.checksum, self.state.checksums_of_parts()
+            self._replayed = self.checksum, self.state.checksums_of_parts(), self.state.gaps
         if not is_checkpoint or replayed and replayed[0] == self.checksum:
             return True, ""
         if self.state.has_converted:
             return False, "the form of __getstate__() has changed"
         if not replayed:
             return True, ""
+        if gaps := replayed[2].items() ^ self.state.gaps.items():
+            return False, f"an earlier build has applied calls without the field {min(gaps)[0]}"
         names = sorted({name for name, _ in replayed[1].items() ^ self.state.checksums_of_parts().items()})
         return True, ("the state differs" if not names else f"the attribute {names[0]} differs" if len(names) == 1 else
                       f"the attributes {', '.join(names)} differ")

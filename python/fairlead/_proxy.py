@@ -5,6 +5,7 @@ from typing import Any, Generic, NamedTuple, Protocol, TypeVar, cast
 
 from . import _codec, _outcomes
 from ._classes import Classes
+from ._field_notes import UsedClasses
 from ._methods import Method, P, R, find_methods
 from ._records import class_attributes
 from ._waiting import to_microseconds
@@ -31,9 +32,10 @@ class Call(Generic[P, R]):
     """A replicated method. Calling it blocks until its result is there."""
 
     def __init__(self, connection: Connection, classes: Classes, name: str, method: Method[P, Any],
-                 timeout: float | None, is_local: bool = False) -> None:
+                 timeout: float | None, is_local: bool = False, used: Classes | None = None) -> None:
         self._connection = connection
         self._classes = classes
+        self._used = UsedClasses(classes) if used is None else used
         self._name = name
         self._method = method
         self._is_local = is_local
@@ -50,7 +52,7 @@ class Call(Generic[P, R]):
                 raise TypeError(f"{self._name}(): {mismatch}")
             if len(self._shapes) < 100:
                 self._shapes.add(shape)
-        return _codec.encode_call(self._name, self._method.since, args, kwargs, self._classes)
+        return _codec.encode_call(self._name, self._method.since, args, kwargs, self._used)
 
     def _deliver(self, data: bytes, age: float = 0.0) -> R:
         result: R = _outcomes.deliver(data, self._classes)
@@ -71,7 +73,7 @@ class Call(Generic[P, R]):
 
     def with_timeout(self, seconds: float | None) -> "Call[P, R]":
         """This method with another time-out. None: it has no limit."""
-        return Call(self._connection, self._classes, self._name, self._method, seconds, self._is_local)
+        return Call(self._connection, self._classes, self._name, self._method, seconds, self._is_local, self._used)
 
     @functools.cached_property
     def local(self) -> "Call[P, LocalResult[R]]":

@@ -9,7 +9,9 @@ import functools
 import inspect
 import sys
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
+
+from ._library_types import is_constant
 
 REQUIRED, OPTIONAL = object(), object()  # Of a field without a default. No constructor takes an optional one.
 Fields = dict[str, Any]  # For each name one of these two, or a function that gets the object and returns the default.
@@ -47,8 +49,22 @@ def renamed_in(cls: type, names: set[str]) -> dict[str, str | None]:
     return renamed
 
 
+class Constant(NamedTuple):
+    """A default that is always the same, and whose making has no side effect."""
+    make: Callable[[], Any]
+
+    def __call__(self, record: object) -> Any:
+        return self.make()
+
+
+def _is_constant(factory: Any) -> bool:
+    return factory is None or is_constant(factory) or is_constant(functools.partial(factory))
+
+
 def _default(value: Any = REQUIRED, factory: Callable[[], Any] | None = None) -> Any:
-    return (lambda _: factory()) if factory else value if value is REQUIRED or value is OPTIONAL else lambda _: value
+    if factory:
+        return Constant(factory) if _is_constant(factory) else lambda _: factory()
+    return value if value is REQUIRED or value is OPTIONAL else Constant(lambda: value)
 
 
 def _attrs_default(field: Any) -> Any:
@@ -57,6 +73,13 @@ def _attrs_default(field: Any) -> Any:
     if not isinstance(field.default, sys.modules["attr"].Factory):
         return _default(field.default)
     return field.default.factory if field.default.takes_self else _default(factory=field.default.factory)
+
+
+def _pydantic_default(field: Any) -> Any:
+    make = functools.partial(field.get_default, call_default_factory=True)
+    if field.is_required():
+        return REQUIRED
+    return Constant(make) if _is_constant(field.default_factory) else _default(factory=make)
 
 
 def fields_of(cls: Any) -> Fields | None:
@@ -73,17 +96,17 @@ def fields_of(cls: Any) -> Fields | None:
     if hasattr(cls, "__attrs_attrs__"):
         return {field.name: _attrs_default(field) for field in cls.__attrs_attrs__}
     if hasattr(cls, "__pydantic_fields_set__"):
-        return {name: REQUIRED if field.is_required() else _default(factory=functools.partial(
-            field.get_default, call_default_factory=True)) for name, field in cls.model_fields.items()}
+        return {name: _pydantic_default(field) for name, field in cls.model_fields.items()}
     return None
 
 
 class Record:
     """Without `fields`, the class is a plain one, and each attribute but a cached_property is a field."""
 
-    def __init__(self, cls: Any, fields: Fields | None) -> None:
+    def __init__(self, cls: Any, fields: Fields | None, on_unknown: Callable[[str], None]) -> None:
         body = class_attributes(cls)
         self._cls = cls
+        self._on_unknown = on_unknown  # Gets each loaded field that the class lacks.
         self._fields = fields or {}
         self._is_plain = fields is None
         self._names = self._fields.keys()
@@ -111,8 +134,9 @@ class Record:
         values = {new: value for old, value in content.items()
                   if (new := self._renamed.get(old.lstrip("."), old.lstrip("."))) is not None}
         missing = [name for name in self._names if name not in values]
-        if lost := [name for name in content if name[0] != "." and name not in self._names and not self._is_plain and
-                    missing and name not in self._renamed] or [
+        unknown = [name for name in content if name[0] != "." and name not in self._names and not self._is_plain and
+                   name not in self._renamed]
+        if lost := missing and unknown or [
                 name for name in values.keys() - self._names - self._slots if not self._cls.__dictoffset__]:
             raise StateError(f"{self._cls.__qualname__} has no place for its stored fields {lost}",
                              f"Restart with `__fairlead_renamed__ = {dict.fromkeys(lost, 'NEW')}` in that class's "
@@ -120,6 +144,8 @@ class Record:
         if required := [name for name in missing if self._fields[name] is REQUIRED]:
             raise StateError(f"a stored {self._cls.__qualname__} lacks the fields {required}",
                              "Restart with a default for each")
+        for name in unknown:
+            self._on_unknown(name)
         return values
 
     def _set(self, record: object, name: str, value: object) -> None:

@@ -2,11 +2,14 @@
 
 A snapshot is a value of _codec.py. It is stored, so its format never changes:
 
-    [[the declared attributes], [those that still have their initial value, and then the form], the state]
+    [[the declared attributes], [those that still have their initial value, the gaps, and the form], the state]
 
 An attribute is declared if __init__() sets it, or if it hides a default in the class's body. The state is the dict of
 attributes, or the result of __getstate__(); then no attribute is listed. The form is [0, 0] for attributes, and else
 [the state's version, its shape]. Version 0.8.0 writes no form, and ignores one, because no attribute has that name.
+
+A gap is a tuple: a field such as "Job.owner", and the last entry that a class without this field has applied to a state
+with values in it. Those values may be lost. Versions 0.8.0 and 0.9.0 ignore gaps.
 """
 import contextlib
 import functools
@@ -47,6 +50,9 @@ class State:
         self.checksum = 0  # Of the state that was saved last.
         self.checksum_format = 0  # Members compare their states only if this is equal, and not 0.
         self.has_converted = False  # The state that was loaded last had another form.
+        self.index = 0  # Of the last entry that was applied since the load.
+        self.gaps: dict[str, int] = {}  # Only those whose field this class has.
+        self._loaded_gaps: dict[str, int] = {}
         self._cls = cls
         self._classes = classes
         self._log = log
@@ -77,9 +83,18 @@ class State:
         return {name: _codec.encode_with_checksum([{name: value}], "", self._classes, is_state=True,
                                                   is_ordered=is_ordered).checksum for name, value in parts.items()}
 
+    def _all_gaps(self) -> list[tuple[str, int]]:
+        return sorted((self._loaded_gaps | {field: self.index or self._loaded_gaps.get(field, 0)
+                                            for field in self._classes.unknown_fields}).items())
+
     def _read(self, data: bytes) -> tuple[set[str], set[str], list[int] | None, Any]:
         self.instance = None  # Frees the old state first.
+        self._classes.unknown_fields.clear()
         declared, unchanged, state = _codec.decode(data, self._classes)
+        self.index, self._loaded_gaps = 0, {item[0]: item[1] for item in unchanged if type(item) is tuple}
+        known = {f"{name}.{field}" for name, fields in self._classes.layout().items() for field in fields}
+        self._classes.unknown_fields.update(self._loaded_gaps.keys() - known)
+        self.gaps = {field: index for field, index in self._loaded_gaps.items() if index and field in known}
         form = unchanged.pop() if unchanged and type(unchanged[-1]) is list else None
         return set(declared), set(unchanged), form, state
 
@@ -113,7 +128,7 @@ class Attributes(State):
             with contextlib.suppress(Exception):  # The attribute is deleted, or has a cycle or a faulty __eq__().
                 if state[name] == initial and self._save([[], [], state[name]]) == self._save([[], [], initial]):
                     unchanged.append(name)  # `==` alone may ignore fields.
-        head = [sorted(self._names | self._defaults.intersection(state)), [*unchanged, [0, 0]]]
+        head = [sorted(self._names | self._defaults.intersection(state)), [*unchanged, *self._all_gaps(), [0, 0]]]
         data = self._save([*head, state], form)
         if self._cached.intersection(state):  # The checksum leaves them out.
             self._save([*head, {name: state[name] for name in state if name not in self._cached}], form)
@@ -197,7 +212,7 @@ class Converted(State):
                                    if type(state) is dict and name in state}, is_ordered=False)
 
     def save(self, form: int) -> bytes:
-        data = self._save([[], [self._form], self.instance.__getstate__()], form, is_ordered=False)
+        data = self._save([[], [*self._all_gaps(), self._form], self.instance.__getstate__()], form, is_ordered=False)
         if len(data) <= TRIAL_SIZE_MAX:
             self._report_dropped(data)
         return data

@@ -4,6 +4,7 @@
 #include "application.h"
 
 #include <endian.h>
+#include <stdio.h>
 #include <time.h>
 
 #define SLICE_US 10000

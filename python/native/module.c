@@ -68,9 +68,9 @@ static PyObject *open_replica(PyObject *module, PyObject *args)
                           &version, &checksum_format, &is_strict, &has_timer, &parsed.log_capsule,
                           &parsed.log_level, &options.directory, &options.name, &options.members,
                           &options.listen, &options.admin, &insecure, &parsed.never_bootstraps,
-                          &parsed.is_learner, &never_polls, &options.release, &options.build, &certificate, &key, &ca, &queue_size_max,
-                          &parsed.election_timeout_us, &parsed.quiet_us, &parsed.log_size_max,
-                          &parsed.source_id) ||
+                          &parsed.is_learner, &never_polls, &options.release, &options.build, &certificate,
+                          &key, &ca, &queue_size_max, &parsed.election_timeout_us, &parsed.quiet_us,
+                          &parsed.log_size_max, &parsed.source_id) ||
         !(parsed.log = fl__inbox_of(parsed.log_capsule)))
         return NULL;
     struct python_replica *handle = malloc(sizeof *handle);

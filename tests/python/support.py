@@ -47,7 +47,7 @@ def status(admin):
 class Machine(_machine.Machine):
     """A member's state machine, without a replica."""
 
-    def __init__(self, cls, *args, level=16):
+    def __init__(self, cls, *args, level=17):
         super().__init__(cls, logging.getLogger("fairlead"), args)
         self.classes, self.level = _classes.Classes(cls), level
 

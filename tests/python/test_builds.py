@@ -1,0 +1,157 @@
+"""What a build depends on, what its trial reports, and calls between members whose records have other fields."""
+import collections
+import dataclasses
+import decimal
+import enum
+import os
+import subprocess
+import sys
+
+import attrs
+import pytest
+
+import fairlead
+from fairlead import _codec
+from fairlead._build import build_of
+from fairlead._field_notes import UsedClasses
+from support import Machine
+from test_classes import holder, module, record
+from test_state import after, converting, versioned, with_attributes
+
+FILES = {
+    "app.py": "import json, shop.rules as rules\nclass Shop:\n def buy(self): import lazy, vendor.api, missing\n",
+    "shop/__init__.py": "#", "shop/rules.py": "from . import (  # (\n prices as p,\n tax)\nfrom .plain.deep import *",
+    "shop/prices.py": "A = 1", "shop/tax.py": "B = 1; from shop import \\\n rules", "shop/plain/deep.py": "C = 1",
+    "lazy.py": "D = 1", "unused.py": "E = 1", "site-packages/vendor/__init__.py": "import vendor.inner",
+    "site-packages/vendor/api.py": "F = 1", "site-packages/vendor/inner.py": "G = 1",
+    "site-packages/Vendor-1.0.dist-info/METADATA": ""}
+
+
+def write_files(root):
+    for name, text in FILES.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+    return [str(root), str(root / "site-packages")]
+
+
+def test_a_build_covers_the_imported_modules_and_imports_none(tmp_path, monkeypatch):
+    for path in write_files(tmp_path):
+        monkeypatch.syspath_prepend(path)
+    cls, ignored = __import__("app").Shop, []
+    first = build_of(cls)
+    for name, text in FILES.items():
+        (tmp_path / name).write_text(text + "\n# Edited.")
+        ignored += [os.path.basename(name)] * (build_of(cls) == first)
+        (tmp_path / name).write_text(text)
+    assert ignored == ["unused.py", "inner.py", "METADATA"] and not {"lazy", "vendor"} & sys.modules.keys()
+    (tmp_path / "site-packages/Vendor-1.0.dist-info").rename(tmp_path / "site-packages/Vendor-1.1.dist-info")
+    assert build_of(cls) != first
+
+
+def test_a_build_depends_on_no_path_hash_seed_or_earlier_import(tmp_path):
+    def builds(seed, start):
+        path = os.pathsep.join(write_files(tmp_path / seed) + list(map(os.path.abspath, sys.path)))
+        code = (f"from fairlead._build import build_of\nclass Typed:\n def has(self, a): return a in {set('abcdef')}\n"
+                f"print(build_of(Typed))\n{start}\nprint(build_of(Shop))")
+        return subprocess.check_output([sys.executable, "-c", code], cwd=tmp_path / seed,
+                                       env=os.environ | {"PYTHONPATH": path, "PYTHONHASHSEED": seed})
+
+    assert builds("1", "import lazy, unused, vendor.api; from app import Shop") == builds(
+        "2", "exec(open(__file__ := 'app.py').read())")
+
+
+def test_without_source_the_methods_are_the_build():
+    source = "class Shop:\n @fairlead.write\n def price(self): return {}"
+    one, same, other = (build_of(module(source.format(price)).Shop) for price in (1, 1, 2))
+    assert one == same != other
+
+
+def trial(replayed, checkpoint):
+    assert replayed.save() and replayed.trial(False)[0] and replayed.load(checkpoint) and replayed.save()
+    return replayed.trial(True)
+
+
+@pytest.mark.parametrize("body", [{}, {"__getstate__": lambda self: vars(self),
+                                       "__setstate__": lambda self, state: vars(self).update(state)}])
+@pytest.mark.parametrize("code, text", [("self.a = 1", ""), ("self.a = 2", "the attribute a differs"),
+                                        ("self.c = 0", "the attributes a, c differ")])
+def test_a_trial_names_the_attributes_that_differ(body, code, text):
+    cls = with_attributes({"a": 0, "b": 0}, **body)
+    assert trial(after(cls, code), after(cls, "self.a = 1").save()) == (True, text)
+
+
+def test_the_repair_of_a_lossy_getstate_gets_no_verdict():
+    lossy, repaired = (after(cls, "self.data[1] = 1") for cls in (converting(lambda self: []),
+                                                                  versioned(lambda self: self.data, 2)))
+    assert trial(repaired, lossy.save()) == (False, "the form of __getstate__() has changed")
+
+
+def apply(machine, caller, *args, code="self.data.extend(args)", index=7):
+    call = _codec.encode_call("run", 1, (code, *args), {}, UsedClasses(caller.classes))
+    return machine.apply([(call, 0)], (0, 0, index, 1, 0, 0, machine.level))
+
+
+LOW = enum.Enum("Rank", "LOW HIGH").LOW  # The older member does not find its class.
+
+
+@pytest.mark.parametrize("old, new", [
+    *((record("name", "owner", slots=slots), record(
+        "name", "user", ("rank", LOW), ("tags", dataclasses.field(default_factory=list)), slots=slots))
+      for slots in (False, True)),
+    (collections.namedtuple("Job", "name owner"), collections.namedtuple("Job", "name user rank", defaults=[0])),
+    (attrs.make_class("Job", ["name", "owner"]),
+     attrs.make_class("Job", {"name": attrs.field(), "user": attrs.field(), "rank": attrs.field(factory=int)}))])
+def test_an_older_member_reads_the_old_name_and_omits_a_default(caplog, old, new):
+    new.__fairlead_renamed__ = {"owner": "user"}
+    older, newer = Machine(holder(old)), Machine(holder(new, type(LOW)))
+    job = new({decimal.Decimal(1): 2**70}, new("inner", "ada"))
+    for machine in (older, newer):
+        apply(machine, newer, job, job)
+    first, second = older.state.instance.data
+    assert first is second and first == old(job.name, old("inner", "ada")) and not hasattr(first, "rank")
+    assert trial(newer, older.save()) == (True, "") and newer.gap_count() == 0 and not caplog.text
+    assert "do not fit" in apply(older, newer, job, LOW)
+    older.level = 16
+    assert "do not fit" in apply(older, newer, job)
+
+
+@pytest.mark.parametrize("kind", [enum.Enum, enum.Flag])
+def test_an_older_member_reads_a_renamed_member_of_an_enum(kind):
+    old, new = kind("Size", {"SMALL": 1, "LARGE": 2}), kind("Size", {"SMALL": 1, "BIG": 2, "LARGE": 2, "HUGE": 4})
+    older, newer = Machine(holder(old)), Machine(holder(new))
+    apply(older, newer, new.SMALL, new.BIG)
+    assert older.state.instance.data == [old.SMALL, old.LARGE] and "do not fit" in apply(older, newer, new.HUGE)
+
+
+def test_a_note_runs_no_factory_with_side_effects():
+    numbers = [1, 2]
+    job = record(("id", dataclasses.field(default_factory=numbers.pop)))
+    apply(machine := Machine(holder(job)), machine, job())
+    assert numbers == [1]
+
+
+def test_the_socket_refuses_notes_that_a_member_could_not_read():
+    machine = Machine(holder())
+    call = _codec.decode(_codec.encode_call("run", 1, ("0", decimal.Decimal(1)), {}))
+    call[2].append([])
+    with pytest.raises(fairlead.RefusedError, match="malformed"):
+        machine.check_call(_codec.encode(call, "", form=1), False)
+
+
+def test_a_value_in_a_lacking_field_is_logged_once_and_causes_no_verdict(caplog):
+    old, new = record("name"), record("name", ("rank", 0))
+    older, newer, upgraded = (Machine(holder(cls)) for cls in (old, new, new))
+    for machine in (older, older, newer, newer):
+        apply(machine, newer, new("a", 5))
+    assert caplog.text.count("run() has a value in the field Job.rank") == 1 and "`since`" in caplog.text
+    assert upgraded.load(snapshot := older.save()) and older.load(snapshot)
+    for machine in (older, newer, upgraded):
+        apply(machine, newer, code="self.data.append(dataclasses.replace(self.data[0]))", index=8)
+    assert [machine.gap_count() for machine in (older, newer, upgraded)] == [0, 0, 1]
+    complete = newer.save()
+    for machine in (newer, upgraded):
+        assert trial(machine, older.save()) == (False, "an earlier build has applied calls without the field Job.rank")
+    checkpoint = upgraded.save()
+    apply(upgraded, newer, "changed logic", index=9)
+    assert trial(upgraded, checkpoint) == (True, "the attribute data differs")
+    assert upgraded.load(complete) and upgraded.gap_count() == 0
