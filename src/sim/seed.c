@@ -200,7 +200,7 @@ bool fl__seed_is_whole(const struct fl_sim_options *options)
 {
     bool is_servers =
         options->mode == FL_SIM_SERVERS || (options->mode == FL_SIM_ANY && options->seed % 5 == 0);
-    return is_servers || options->machine;
+    return is_servers || options->mode == FL_SIM_RELEASES || options->machine;
 }
 
 uint32_t fl_sim_names(const struct fl_sim_options *options, char names[16][16])
@@ -237,10 +237,19 @@ static enum state_machine draw_state_machine(const struct fl_sim_options *option
 
 bool fl__seed_has_groups(const struct fl_sim_options *options)
 {
-    if (options->machine || (server_tenant && draw_state_machine(options) == SERVER))
+    if (options->machine || options->mode == FL_SIM_RELEASES ||
+        (server_tenant && draw_state_machine(options) == SERVER))
         return false;
     return options->lasting_faults ? fl__mix64(options->seed) % 3 == 0
                                    : fl__group_process_is_drawn(options->seed);
+}
+
+static bool has_releases(const struct fl_sim_options *options)
+{
+    const uint64_t seed = options->seed;
+    if (options->machine || options->lasting_faults || fl__seed_has_groups(options))
+        return false;
+    return options->mode == FL_SIM_RELEASES || (options->mode == FL_SIM_ANY && seed % 100 == 60);
 }
 
 /* Replicas run no groups. They have few of the other seeds of state machines. */
@@ -249,6 +258,8 @@ bool fl__seed_has_replicas(const struct fl_sim_options *options)
     const uint64_t seed = options->seed;
     if (options->machine || fl__seed_has_groups(options))
         return false;
+    if (options->mode == FL_SIM_RELEASES || has_releases(options))
+        return true;
     if (options->lasting_faults)
         return fl__mix64(seed) % 16 == 4;
     return options->mode == FL_SIM_ANY ? seed % 50 == 40 : seed % 16 == 12;
@@ -279,7 +290,8 @@ static void live_whole(const struct fl_sim_options *options, const struct fl__li
     } else {
         fl__life_live(options, plan, server_tenant, NULL, result);
     }
-    if (!options->machine && !is_lasting && !result->failed && plan->weights[FL_SIM_STALE] > 0)
+    if (!options->machine && !is_lasting && !plan->has_releases && !result->failed &&
+        plan->weights[FL_SIM_STALE] > 0)
         fl__rollbacks_run(options, result);
 }
 
@@ -297,6 +309,8 @@ void fl_sim_run(const struct fl_sim_options *options, struct fl_sim_result *resu
         fl__plan_draw_life(&whole, options->seed, options->without);
         if (options->lasting_faults)
             fl__lasting_faults_plan(&whole);
+        if (has_releases(options))
+            fl__plan_add_releases(&whole);
         whole.has_replicas =
             options->machine ? fl__is_replica_machine(options->machine) : fl__seed_has_replicas(options);
         whole.has_users_machine = options->machine && options->machine->context != &fl__replica_workload;

@@ -125,6 +125,11 @@ static void begin_columns(struct teller *teller, unsigned count, const char name
 
 /* -------------------------------------------------------------------------------------------------- verbs */
 
+static const char *const mode_names[] = {[FL_SIM_ANY] = "any",
+                                         [FL_SIM_CORES] = "cores",
+                                         [FL_SIM_SERVERS] = "servers",
+                                         [FL_SIM_RELEASES] = "releases"};
+
 void fl__sim_options(const struct fl__command_line *call, struct fl_sim_options *options)
 {
     fl_sim_options_init(options);
@@ -135,8 +140,9 @@ void fl__sim_options(const struct fl__command_line *call, struct fl_sim_options 
     options->lease_drift_percent =
         (uint32_t)fl__settings_number_or(&call->settings, "lease-drift", options->lease_drift_percent);
     options->lasting_faults = fl__settings_flag(&call->settings, "lasting");
-    if (strcmp(what, "any") != 0)
-        options->mode = strcmp(what, "cores") == 0 ? FL_SIM_CORES : FL_SIM_SERVERS;
+    for (size_t mode = 0; mode < sizeof mode_names / sizeof *mode_names; mode++)
+        if (strcmp(what, mode_names[mode]) == 0)
+            options->mode = (enum fl_sim_mode)mode;
 }
 
 void fl__sim_words(const struct fl_sim_options *options, char out[FL__SIM_WORDS_SIZE])
@@ -144,8 +150,7 @@ void fl__sim_words(const struct fl_sim_options *options, char out[FL__SIM_WORDS_
     const char *separator = " --without ";
     snprintf(out, FL__SIM_WORDS_SIZE, "%" PRIu64, options->seed);
     if (options->mode != FL_SIM_ANY)
-        fl__text_append(out, FL__SIM_WORDS_SIZE, "", " --what %s",
-                        options->mode == FL_SIM_CORES ? "cores" : "servers");
+        fl__text_append(out, FL__SIM_WORDS_SIZE, "", " --what %s", mode_names[options->mode]);
     if (options->lasting_faults)
         fl__text_append(out, FL__SIM_WORDS_SIZE, "", " --lasting");
     if (options->lease_drift_percent > 0)

@@ -47,7 +47,7 @@ unsigned fl__processors(void); /* At most 256. */
 
 #define ROW_WHAT                                                                                             \
     {                                                                                                        \
-        .name = "what", .kind = FL__CHOICE, .value = "any|cores|servers", .initial = "any",                  \
+        .name = "what", .kind = FL__CHOICE, .value = "any|cores|servers|releases", .initial = "any",         \
         .help = "what to simulate; any: whole nodes in one seed of five"                                     \
     }
 

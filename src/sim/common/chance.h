@@ -67,6 +67,7 @@ enum fl__chance_stream {
     FL__STREAM_NEVER_BLOCKS,
     FL__STREAM_ORDERS,
     FL__STREAM_SENTINEL,
+    FL__STREAM_RELEASES,
 };
 
 /* Choices made by somebody else, a fuzzer: bytes that stand for numbers, the next one first. */

@@ -387,3 +387,20 @@ void fl__plan_draw_life(struct fl__life_plan *plan, uint64_t seed, uint32_t with
     struct fl__chance rates = fl__chance_begin(seed, FL__STREAM_RATES);
     draw_rates(plan, &rates, without);
 }
+
+void fl__plan_add_releases(struct fl__life_plan *plan)
+{
+    struct fl__chance dice = fl__chance_begin(~plan->seed, FL__STREAM_RELEASES);
+    const bool is_calm = fl__chance_is(&dice, 300);
+    if (is_calm)
+        fl__plan_draw_life(plan, plan->seed, UINT32_MAX);
+    plan->is_calm = is_calm;
+    plan->has_releases = true;
+    plan->heartbeat_us = 200 * FL__MILLISECOND;
+    plan->election_timeout_us = 5 * plan->heartbeat_us;
+    plan->think_us = fl__chance_octave(&dice, 50, 400) * FL__MILLISECOND;
+    plan->fault_every = fl__chance_octave(&dice, 200, 3000) * FL__MILLISECOND;
+    plan->segment_size = 4096;
+    plan->limits.part_size += 4096;
+    plan->world.link_rate = plan->world.disk_rate = plan->world.chunk_size_max = plan->world.pipe_size = 0;
+}

@@ -82,9 +82,13 @@ struct fl__life_plan {
     uint32_t victim;        /* The one node whose disk is damaged, or fails. */
     bool has_groups;        /* Each node is one of several groups of its process: nodes/group_process.h. */
     bool has_replicas;      /* The machine is from fl_sim_replica_machine(). */
+    bool has_releases;      /* Of the replicas' program: machines/replica_releases.h. */
+    bool is_calm;           /* They are the only faults. */
     bool has_users_machine; /* It may have no commands, or take any time for one. */
 };
 
 void fl__plan_draw_life(struct fl__life_plan *plan, uint64_t seed, uint32_t without);
+/* Adds releases to a drawn plan. A rollout takes seconds, so this limits the events in each second. */
+void fl__plan_add_releases(struct fl__life_plan *plan);
 
 #endif

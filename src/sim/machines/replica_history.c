@@ -171,6 +171,11 @@ void fl__replica_call_end(struct fl__replica_state *state, struct fl__replica_ca
     if (outcome != FL_OK)
         return;
     require(state, call->is_applied, "once", "a call succeeds, although it was not applied");
+    if (state->build && result.size >= 4) {
+        result.size -= 4;
+        if (!call->is_local || !state->is_blind)
+            fl__prices_tell(state, fl__load32((const uint8_t *)result.data + result.size));
+    }
     if (history->programs.flaw != FL__FLAW_NONE && result.size > 0)
         require(state, ((const uint8_t *)result.data)[--result.size] >> 4 != FL__TAINT_FORBIDDEN, "replay",
                 "a call gets a result from a state that has gone wrong in a replay");
@@ -242,7 +247,14 @@ static uint64_t run_inner(struct fl__replica_state *state, const struct fl_comma
     return hash;
 }
 
-/* In runs with a flaw, each result ends with a byte that shows it. */
+static void write_prices(const struct fl__replica_state *state, struct fl_output *out)
+{
+    uint8_t bytes[4];
+    fl__store32(bytes, state->prices);
+    (void)fl_output_write(out, bytes, sizeof bytes);
+}
+
+/* In runs with a flaw or with releases, the end of each result shows their effect. */
 static void end_result(const struct fl__replica_state *state, struct fl_output *result)
 {
     const struct fl__replica_programs *programs = &state->history->programs;
@@ -250,6 +262,8 @@ static void end_result(const struct fl__replica_state *state, struct fl_output *
         programs->hides_flaw ? 0 : (uint8_t)(state->program.taint << 4 | state->program.noise);
     if (programs->flaw != FL__FLAW_NONE)
         (void)fl_output_write(result, &flaw, 1);
+    if (state->build)
+        write_prices(state, result);
 }
 
 /* False: the program does not know the command. */
@@ -270,6 +284,7 @@ static bool run_command(struct fl__replica_state *state, const struct fl_command
         return false;
     }
     const uint64_t result_hash = is_refused ? hash_result("", 0) : run_inner(state, tagged, false, result);
+    fl__prices_apply(state);
     end_result(state, result);
     if (++state->position == history->position_count)
         note_first_application(state, fl__load32(tag), tagged, result_hash);
@@ -367,6 +382,7 @@ static bool timer(void *context, const struct fl_command *now)
     require(state, next_timer(state) <= now->time_us, "timer", "timer() runs before its deadline");
     require(state, application->timer(state->inner, now), "timer", "timer() returns false");
     require(state, next_timer(state) > now->time_us, "timer", "timer() leaves a deadline that has passed");
+    fl__prices_apply(state);
     if (++state->position == history->position_count)
         add_position(history, NULL, now);
     require(state, history->positions[state->position].index == now->index, "result",
@@ -410,10 +426,23 @@ static bool save(void *context, struct fl_output *out)
         check_loading(state, &inner.bytes);
     fl__store64(head, state->position);
     (void)fl_output_write(out, head, sizeof head);
+    if (state->build) {
+        (void)fl_output_write(out, FL__PRICES_TAG, sizeof FL__PRICES_TAG);
+        write_prices(state, out);
+    }
     (void)fl_output_write(out, inner.bytes.data, inner.bytes.size);
     fl__buffer_release(&inner.bytes);
     state->callback_count--;
     return is_saved && !draws_failure(state, state->history->failure_chance);
+}
+
+static bool read_prices(struct fl__replica_state *state, struct fl_input *in)
+{
+    uint8_t bytes[sizeof FL__PRICES_TAG + 4];
+    if (fl_input_read(in, bytes, sizeof bytes) != sizeof bytes)
+        return false;
+    state->prices = fl__load32(bytes + sizeof FL__PRICES_TAG);
+    return state->prices == 0 || !state->build->cannot_load;
 }
 
 /* A snapshot with a damaged file may be abandoned at any byte. */
@@ -421,7 +450,7 @@ static bool read_state(struct fl__replica_state *state, struct fl_input *in)
 {
     struct fl__replica_program *program = &state->program;
     uint8_t head[HEAD_SIZE];
-    if (fl_input_read(in, head, sizeof head) != sizeof head)
+    if (fl_input_read(in, head, sizeof head) != sizeof head || (state->build && !read_prices(state, in)))
         return false;
     state->position = fl__load64(head);
     program->taint = head[8];
@@ -481,7 +510,8 @@ static void release_view(void *context, void *view)
 static uint64_t checksum(void *context)
 {
     const struct fl__replica_state *state = context;
-    return fl__mix64(state->position) + state->program.taint +
+    const uint64_t layout = state->build ? state->build->layout : 0;
+    return fl__mix64(state->position) + state->program.taint + (layout << 32) + state->prices +
            state->history->user->application->checksum(state->inner);
 }
 
@@ -510,7 +540,8 @@ void fl__replica_history_init(struct fl__replica_history *history, struct fl_sim
     *history = (struct fl__replica_history){
         .life = life, .user = user, .chance = fl__chance_begin(life->plan.seed, FL__STREAM_REPLICAS)};
     const bool has_views = fl__chance_is(&history->chance, 700) && application->take_view;
-    const bool has_checksum = fl__chance_is(&history->chance, 600) && application->checksum;
+    const bool has_checksum =
+        (fl__chance_is(&history->chance, 600) || life->plan.has_releases) && application->checksum;
     const bool has_packs = fl__chance_is(&history->chance, 500);
     history->failure_chance = fl__chance_is(&history->chance, 300) ? 100 : 0;
     history->load_failure_chance = fl__chance_is(&history->chance, 300) ? 300 : 0;
@@ -565,4 +596,5 @@ void fl__replica_history_release(struct fl__replica_history *history)
         free(history->calls[k]);
     free((void *)history->calls);
     free(history->positions);
+    free(history->prices.nodes);
 }

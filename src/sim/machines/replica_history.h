@@ -22,6 +22,7 @@
 #include "replica/stream.h"
 #include "sim/machines/replica_coordination.h"
 #include "sim/machines/replica_programs.h"
+#include "sim/machines/replica_releases.h"
 
 struct fl__replica_position {
     const struct fl__replica_call *call; /* NULL: timer() has run. */
@@ -31,6 +32,7 @@ struct fl__replica_position {
     fl_index record;        /* The entry with a digest of its result; 0: none has one. */
     uint64_t state_hash;    /* 0: no state was compared here yet. */
     bool is_result_lost;    /* On some member. */
+    bool is_accepted;       /* The operator has let another logic replay it. */
 };
 
 struct fl__replica_history {
@@ -38,6 +40,8 @@ struct fl__replica_history {
     const struct fl_sim_replica *user;
     struct fl__chance chance;
     struct fl__replica_programs programs;
+    struct fl__replica_releases releases;
+    struct fl__replica_prices prices;
     struct fl__replica_coordination coordination;
     struct fl_application wrapper; /* Its `state` is a struct fl__replica_state. */
     uint32_t failure_chance;       /* Of save() and take_view(), in a thousand. */
@@ -60,12 +64,15 @@ struct fl__replica_state {
     void *inner; /* The application's. */
     struct fl__replica_program program;
     struct fl__replica_observer observer;
+    struct fl__sim_build *build; /* NULL: the run has no releases. */
+    uint32_t prices;             /* See replica_prices.h. */
     uint64_t position;
     size_t first_call;                      /* Its number names this process. SIZE_MAX: none was made. */
     const struct fl__replica_state *origin; /* Of a view. */
     uint32_t callback_count;                /* Those that run now. */
-    bool may_fail;                          /* The replica has opened. */
-    bool is_ruined;                         /* It holds a part of a pack or a snapshot that has failed. */
+    bool is_blind;  /* Its unnamed build awaits admission, and no trial could judge it here. */
+    bool may_fail;  /* The replica has opened. */
+    bool is_ruined; /* It holds a part of a pack or a snapshot that has failed. */
 };
 
 struct fl__replica_call {

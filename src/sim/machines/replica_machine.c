@@ -143,6 +143,8 @@ static void note_applied(struct fl__actor_driver *driver, fl_index index,
     struct fl__replica_host *host = &process->run->history.programs.hosts[process->state.member->number];
     host->reached = index > host->reached ? index : host->reached;
     fl__agreement_merge(&host->agreement, agreement);
+    if (process->state.build)
+        fl__releases_note_applied(&process->state, index);
 }
 
 /* On the actor's fiber. */
@@ -277,6 +279,8 @@ static void look_after(struct process *process)
     const struct fl_node *node = process->dispatcher.node;
     if (!node || !process->state.member->node)
         return;
+    if (process->state.build)
+        fl__releases_check(&process->state);
     const struct fl__machine_report *report = &node->machine_report;
     const bool has_stopped = node->fatal.is_ruined && node->fatal.halt.index != 0;
     const char *alarm =
@@ -573,6 +577,10 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
     process->state.observer.dispatcher = &process->dispatcher;
     process->state.program =
         fl__replica_programs_start(&run->history.programs, &life->nodes[n], run->history.position_count == 1);
+    if (life->plan.has_releases) {
+        fl__releases_start(&process->state);
+        application.checksum_format = process->state.build->layout;
+    }
     application.version += process->state.program.version;
     application.state = &process->state;
     application.never_blocks = run->plan.has_promises && fl__chance_is(&run->plan.promises, 800);
@@ -587,6 +595,15 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
     *machine = fl__dispatcher_machine(&process->dispatcher);
     machine->apply_batch = on_batch;
     machine->event = on_event;
+}
+
+static void fill_options(void *state, struct fl_node_options *options)
+{
+    struct process *process = state;
+    if (process->state.build)
+        fl__releases_fill_options(&process->state, &process->dispatcher, options);
+    else
+        fl__dispatcher_set_build(&process->dispatcher, &(struct fl_replica_options){0}, options);
 }
 
 static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, void *state)
@@ -607,6 +624,8 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
         process->actors[FL__ENGINE].busy_until = now(&process->driver) + 3 * FL__SECOND;
     fl__upgrade_set_version(&life->nodes[n]);
     fl__coordination_open(&process->state, node);
+    if (process->state.build)
+        fl__releases_open(&process->state);
     fl__dispatcher_note_opened(&process->dispatcher, node);
     start_if_added(process);
 }
@@ -631,6 +650,8 @@ static void stop(void *context, uint32_t n, void *state)
     if (process->state.member->call_count > 0 || process->dispatcher.outbox.size > 0)
         fl__replica_state_fail(&process->state, "done", "the replica has stopped, and a call has not ended");
     fl__dispatcher_release(&process->dispatcher);
+    if (process->state.build)
+        fl__releases_stop(&process->state);
     fl__replica_state_release(&process->state);
     free(process);
 }
@@ -709,6 +730,14 @@ static void go_back(void *context, fl_index index)
     fl__mark(run->history.life->result, FL__MARK_REPLICA_RESTORED);
     fl__replica_history_truncate(&run->history, index);
     fl__sessions_clear(&run->sessions);
+    if (run->history.life->plan.has_releases)
+        fl__releases_restore(&run->history);
+}
+
+static void deploy(void *context)
+{
+    struct run *run = context;
+    fl__releases_act(&run->history);
 }
 
 /* The life has a copy of the machine, which gets this run as its context. */
@@ -722,6 +751,8 @@ static void begin(void *context, struct fl_sim_life *life)
     life->end_machine = end;
     life->restore_machine = go_back;
     life->is_machine_settled = is_settled;
+    life->fill_machine_options = fill_options;
+    life->deploy = deploy;
     life->replaces_outvoted = true;
     fl__replica_history_init(&run->history, life, context);
     fl__replica_plan_draw(&run->plan, &run->history);

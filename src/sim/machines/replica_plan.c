@@ -45,6 +45,24 @@ static void plan_passing_faults(struct fl__replica_plan *plan, struct fl__replic
         history->pack_failure_chance = (uint32_t)fl__chance_octave(chance, 1, 16);
 }
 
+/* A callback that fails by chance would spoil a trial. */
+static void plan_releases(struct fl__replica_plan *plan, struct fl__replica_history *history)
+{
+    struct fl_sim_life *life = history->life;
+    history->load_failure_chance = 0;
+    plan->burst_chance /= 16;
+    plan->padding_max = 4096;
+    if (life->save_every > 0 && life->save_every < FL__SECOND)
+        life->save_at = life->save_every = FL__SECOND + 8 * life->save_every;
+    if (life->transfer_every > 0)
+        life->transfer_every += FL__SECOND;
+    if (life->plan.is_calm)
+        plan->stall_chance = plan->slow_chance = 0;
+    fl__releases_draw(history);
+    if (life->plan.is_calm || !history->releases.is_named)
+        history->failure_chance = 0;
+}
+
 void fl__replica_plan_draw(struct fl__replica_plan *plan, struct fl__replica_history *history)
 {
     struct fl_sim_life *life = history->life;
@@ -62,13 +80,15 @@ void fl__replica_plan_draw(struct fl__replica_plan *plan, struct fl__replica_his
     plan->request_timeout_us = life->plan.request_timeout_us;
     if (life->plan.log_size_max < 2 * life->plan.segment_size + ENTRY_SIZE_MAX)
         life->plan.log_size_max = 2 * life->plan.segment_size + ENTRY_SIZE_MAX;
-    plan_callbacks(plan, history, !is_slow && !life->options->lasting_faults);
+    plan_callbacks(plan, history, !is_slow && !life->options->lasting_faults && !life->plan.has_releases);
     plan->promises = fl__chance_begin(life->plan.seed, FL__STREAM_NEVER_BLOCKS);
     plan->has_promises = plan->crawl_until == 0 && fl__chance_is(&plan->promises, 400);
-    if (!life->options->lasting_faults)
+    if (life->plan.has_releases)
+        plan_releases(plan, history);
+    else if (!life->options->lasting_faults)
         plan_passing_faults(plan, history, is_slow);
     fl__replica_programs_draw(&history->programs, life, &history->wrapper);
     /* A pack without results is unchecked, so the rule `replay` would not hold. */
-    if (history->programs.flaw < FL__FLAW_REPLAY && fl__chance_is(chance, 300))
+    if (history->programs.flaw < FL__FLAW_REPLAY && fl__chance_is(chance, 300) && !life->plan.has_releases)
         history->result_loss_chance = 20;
 }

@@ -35,6 +35,9 @@ void fl__replica_programs_draw(struct fl__replica_programs *programs, struct fl_
     const bool may_be_flawed = !is_lasting && !life->fatal_entries && !life->disaster.is_drawn;
     programs->is_strict = fl__chance_is(chance, 600);
     programs->summarizes = wrapper->apply_pack && fl__chance_is(chance, 500);
+    wrapper->stops_if_results_differ = programs->is_strict;
+    if (life->plan.has_releases) /* Their builds take the place of versions and flaws. */
+        return;
     programs->has_versions = fl__chance_is(chance, 500);
     /* The operator of fatal entries would skip a command that is too new, although it was acknowledged. */
     programs->has_new_commands =
@@ -58,7 +61,6 @@ void fl__replica_programs_draw(struct fl__replica_programs *programs, struct fl_
         wrapper->is_canonical = false;
     }
     programs->is_compared = wrapper->checksum || wrapper->is_canonical;
-    wrapper->stops_if_results_differ = programs->is_strict;
 }
 
 /* Each start may be an upgrade or a rollback. */

@@ -587,7 +587,7 @@ void fl__availability_check_recovery(struct fl_sim_life *life)
 {
     const struct fl__world_settings *world = &life->plan.world;
     if (life->is_founded && world->disk_rate == 0 && world->link_rate == 0 &&
-        !life->options->lasting_faults && !life->plan.has_users_machine &&
+        !life->options->lasting_faults && !life->plan.has_users_machine && !life->plan.has_releases &&
         (fl__life_compacts(life) || life->plan.log_size_max >= AMPLE_LOG_SIZE))
         check_outages(life, life->healthy, 1);
 }

@@ -51,7 +51,8 @@ void fl__leader_faults_draw(struct fl_sim_life *life)
     faults->is_drawn = fl__chance_is(&faults->chance, has_leases              ? 700
                                                       : life->plan.count == 3 ? 300
                                                                               : 0) &&
-                       life->plan.count >= 2 && !life->member_list && is_allowed(life, FL_SIM_ISOLATE);
+                       life->plan.count >= 2 && !life->member_list && !life->plan.is_calm &&
+                       is_allowed(life, FL_SIM_ISOLATE);
     if (!faults->is_drawn)
         return;
     faults->suspends = fl__chance_is(&faults->chance, 500) && has_leases && !life->options->machine &&

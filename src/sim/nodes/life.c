@@ -76,6 +76,7 @@ static fl_time_us next_deed(const struct fl_sim_life *life)
 {
     fl_time_us next = life->fault_at < life->work_at ? life->fault_at : life->work_at;
     next = life->transfer_at < next ? life->transfer_at : next;
+    next = life->deploy_at < next ? life->deploy_at : next;
     next = life->save_at < next ? life->save_at : next;
     next = life->preferred.act_at < next ? life->preferred.act_at : next;
     next = life->leader_faults.act_at < next ? life->leader_faults.act_at : next;
@@ -157,6 +158,8 @@ void fl__life_run(struct fl_sim_life *life, fl_time_us until, uint64_t events_ma
             fl__upgrade_act(life);
         if (fl__fatal_entries_next(life) <= fl__life_now(life))
             fl__fatal_entries_act(life);
+        if (life->deploy_at <= fl__life_now(life))
+            life->deploy(life->machine.context);
         if (life->work_at <= fl__life_now(life))
             life->tenant->work(life);
     }
@@ -211,7 +214,9 @@ static void close_all(struct fl_sim_life *life)
 static void make_trouble(struct fl_sim_life *life)
 {
     struct fl__disaster *disaster = &life->disaster;
-    uint64_t begin = 0, events = life->options->events_max / (life->options->lasting_faults ? 10 : 2);
+    uint64_t begin = 0, events = life->options->events_max / (life->options->lasting_faults ? 10
+                                                              : life->plan.has_releases     ? 4
+                                                                                            : 2);
     for (fl_time_us time = TROUBLE_US;; time = TROUBLE_US / 2) {
         const fl_time_us now = fl__life_now(life);
         if (disaster->left > 0) {
@@ -225,7 +230,7 @@ static void make_trouble(struct fl_sim_life *life)
             return;
         fl__disaster_strike(life);
         begin = fl__world_events(life->world);
-        events = life->options->events_max / 4;
+        events = life->options->events_max / (life->plan.has_releases ? 8 : 4);
     }
 }
 
@@ -319,6 +324,14 @@ static void finish_upgrade(struct fl_sim_life *life)
             fl__life_fail(life, "V14", "V14: all nodes run the new version, and its level does not begin");
         fl__life_run(life, fl__life_now(life) + 20 * FL__MILLISECOND, UINT64_MAX);
     }
+}
+
+static void finish_rollout(struct fl_sim_life *life)
+{
+    if (life->deploy_at != FL__NEVER)
+        fl__life_end_faults(life);
+    while (life->deploy_at != FL__NEVER && !life->result->failed)
+        fl__life_run(life, life->deploy_at + 1, UINT64_MAX);
 }
 
 /* Time passes until all is as it must be; false: it has not come to that. */
@@ -438,7 +451,7 @@ static void draw_features(struct fl_sim_life *life)
         fl__listed_cluster_draw(life);
     fl__preferred_leader_draw(life);
     if ((has_procedures && !life->member_list) ||
-        (life->plan.has_replicas && !life->options->lasting_faults)) {
+        (life->plan.has_replicas && !life->options->lasting_faults && !life->plan.is_calm)) {
         fl__disaster_draw(life);
         fl__upgrade_draw(life);
     }
@@ -476,7 +489,7 @@ void fl__life_live(const struct fl_sim_options *options, const struct fl__life_p
     life->promises = fl__promises_create();
     life->census = fl__census_create();
     choose_hosting(life);
-    life->work_at = FL__NEVER;
+    life->work_at = life->deploy_at = FL__NEVER;
     life->moves = fl__chance_begin(plan->seed, FL__STREAM_OPERATOR);
     life->transfer_every = fl__chance_transfers(&life->moves);
     life->transfer_at = life->transfer_every ? life->transfer_every : FL__NEVER;
@@ -501,6 +514,7 @@ void fl__life_live(const struct fl_sim_options *options, const struct fl__life_p
         life->plan.think_us = SLOW_CLIENTS_US;
     reunite(life);
     finish_upgrade(life);
+    finish_rollout(life);
     fl__sleeping_leader_strike(life);
     if (options->lasting_faults) {
         fl__availability_check(life);

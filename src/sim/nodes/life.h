@@ -130,7 +130,9 @@ struct fl_sim_life {
     /* Of replicas. A new cluster begins with the state after this entry. */
     void (*restore_machine)(void *context, fl_index index);
     bool (*is_machine_settled)(void *context); /* A further condition for the verdict; may be NULL. */
-    void *home;                                /* The tenant's. */
+    void (*fill_machine_options)(void *state, struct fl_node_options *options); /* May be NULL. */
+    void (*deploy)(void *context); /* With releases: the operator's step at deploy_at. */
+    void *home;                    /* The tenant's. */
     struct fl__world *world;
     struct fl__chance faults, workload, disk, moves;
     struct fl__chance ends;      /* What befalls the end of a log, */
@@ -138,7 +140,7 @@ struct fl_sim_life {
     struct fl__life_node nodes[FL__LIFE_NODES_MAX];
     struct fl__promises *promises;
     struct fl__census *census;
-    fl_time_us fault_at, work_at;
+    fl_time_us fault_at, work_at, deploy_at;
     fl_time_us transfer_every, transfer_at; /* Every 0: nobody moves the leadership. */
     struct fl__chance saving;
     fl_time_us save_every, save_at; /* Every 0: no snapshots but those that nodes take by themselves. */

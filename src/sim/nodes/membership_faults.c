@@ -208,7 +208,7 @@ void fl__membership_faults_begin(struct fl_sim_life *life)
     }
     /* Without snapshots a cluster stays at its first level, at which members are for ever. */
     bool can_change = life->tenant->runs_servers || (!life->options->machine && life->machine.on_disk) ||
-                      life->plan.has_replicas;
+                      (life->plan.has_replicas && !life->plan.is_calm);
     const struct fl__world_settings *world = &life->plan.world;
     /* A lost disk takes the other groups with it, which a run with lasting faults needs. */
     can_change &= !life->options->lasting_faults || !life->plan.has_groups;

@@ -36,8 +36,9 @@ void fl__upgrade_draw(struct fl_sim_life *life)
     *chance = fl__chance_begin(life->plan.seed, FL__STREAM_UPGRADES);
     if (!fl__chance_is(chance, UPGRADE_CHANCE) || life->options->without >> FL_SIM_UPGRADE & 1)
         return;
-    const uint32_t any = (uint32_t)fl__chance_from(chance, FL__LEVEL_FIRST, FL__LEVEL_MAX - 1);
-    upgrade->from = fl__chance_is(chance, 500) || life->plan.has_replicas ? FL__LEVEL_MAX - 1 : any;
+    const uint32_t oldest = life->plan.has_replicas ? FL__LEVEL_RESULTS - 1 : FL__LEVEL_FIRST;
+    const uint32_t any = (uint32_t)fl__chance_from(chance, oldest, FL__LEVEL_MAX - 1);
+    upgrade->from = fl__chance_is(chance, 500) ? FL__LEVEL_MAX - 1 : any;
     upgrade->old_nodes = (1u << life->plan.count) - 1;
     upgrade->every = fl__chance_octave(chance, 20, 600) * FL__MILLISECOND;
     upgrade->act_at = FL__SECOND / 2 + upgrade->every;

@@ -438,6 +438,8 @@ static int open_node(struct fl__life_node *node, const struct fl_node_options *d
     struct lodging *lodging = &home->lodgings[node->number];
     *lodging = (struct lodging){.home = home, .node = node};
     home->user->start(home->user->context, node->life, node->number, &lodging->machine);
+    if (node->life->fill_machine_options)
+        node->life->fill_machine_options(lodging->machine.state, &options);
     const struct fl_machine machine = {.state = lodging,
                                        .apply = apply,
                                        .answer = answer,
@@ -564,7 +566,7 @@ static enum fl__probe_state probe_state(const struct fl__life_node *node)
 
 static void rest(struct fl_sim_life *life)
 {
-    home_of(life)->work_until = fl__life_now(life) + WORK_US;
+    home_of(life)->work_until = fl__life_now(life) + WORK_US / (life->plan.has_releases ? 6 : 1);
 }
 
 /* Nobody waits for an answer, and all nodes that count have applied the same: all of their logs. If peace has

@@ -1,0 +1,344 @@
+/* replica_releases.c - see replica_releases.h. */
+#include "sim/machines/replica_releases.h"
+
+#include "core/core.h"
+#include "host/node/host.h"
+#include "host/release/release.h"
+#include "sim/common/history.h"
+#include "sim/common/marks.h"
+#include "sim/common/sim.h"
+#include "sim/machines/replica_history.h"
+#include "sim/nodes/power.h"
+
+#include <string.h>
+
+#define POLL_US (10 * FL__MILLISECOND)
+#define STOP_US (5 * FL__SECOND)
+#define PATIENCE_US (3 * FL__SECOND)
+#define STUCK_US (180 * FL__SECOND)
+#define RESCUES_MAX 4
+#define CHECKPOINT "data/" FL__CHECKPOINT_NAME
+
+enum edit { COMMENT, REFACTORING, CANNOT_LOAD, LOGIC };
+
+void fl__releases_draw(struct fl__replica_history *history)
+{
+    struct fl__replica_releases *releases = &history->releases;
+    struct fl_sim_life *life = history->life;
+    struct fl__chance *chance = &releases->chance;
+    *chance = fl__chance_begin(life->plan.seed, FL__STREAM_RELEASES);
+    releases->is_named = fl__chance_is(chance, 400);
+    releases->damages_checkpoints =
+        fl__chance_is(chance, 300) && !life->plan.is_calm && !(life->options->without >> FL_SIM_DAMAGE & 1);
+    releases->target = releases->previous = &releases->builds[releases->build_count++];
+    *releases->target =
+        (struct fl__sim_build){.source = "A", .name = "v1", .logic = 1, .is_compatible = true};
+    fl__prices_init(&history->prices, fl__chance_is(chance, 700) ? 1000 : 100);
+    fl__releases_restore(history);
+    life->deploy_at = fl__chance_from(chance, FL__SECOND / 2, 3 * FL__SECOND);
+    life->heals_all = true;
+}
+
+void fl__releases_restore(struct fl__replica_history *history)
+{
+    struct fl__replica_releases *releases = &history->releases;
+    if (releases->target->cannot_load)
+        releases->target = releases->previous;
+    for (uint32_t n = 0; n < FL__LIFE_NODES_MAX; n++)
+        releases->hosts[n].build = releases->target;
+    releases->restarts_left = UINT32_MAX;
+    releases->logic = releases->target->logic;
+    releases->opened = 0;
+    history->prices.told = fl__prices_rewind(&history->prices, history->prices.told, history->returned);
+}
+
+/* ---------------------------------------------------------------------------------------------- processes */
+
+static struct fl__deployment *host_of(const struct fl__replica_state *state)
+{
+    return &state->history->releases.hosts[state->member->number];
+}
+
+static bool is_hurt(const struct fl__life_node *member)
+{
+    return member->life->is_hurt && member->number == member->life->plan.victim;
+}
+
+static uint64_t hash_checkpoint(struct fl__disk *disk, size_t *size)
+{
+    const uint8_t *bytes = fl__disk_bytes(disk, CHECKPOINT, size);
+    return bytes && *size > 0 ? fl__history_hash(bytes, *size) : 0;
+}
+
+void fl__releases_start(struct fl__replica_state *state)
+{
+    struct fl__replica_releases *releases = &state->history->releases;
+    struct fl__deployment *host = host_of(state);
+    struct fl__disk *disk = state->member->disk;
+    size_t size;
+    host->stop_by = 0;
+    host->has_stood_by = false;
+    state->build = host->build;
+    state->program.was_wrong = !releases->is_named && !host->build->is_compatible; /* In its replay. */
+    state->program.summarizes = state->history->programs.summarizes;
+    const uint64_t how = fl__chance_below(&releases->chance, 12);
+    if (!releases->damages_checkpoints || state->history->life->fault_at == FL__NEVER || how > 2 ||
+        hash_checkpoint(disk, &size) == 0)
+        return;
+    if (how == 0)
+        fl__disk_flip(disk, CHECKPOINT, fl__chance_below(&releases->chance, size), 1);
+    else if (how == 1)
+        fl__disk_cut(disk, CHECKPOINT, fl__chance_below(&releases->chance, size));
+    else
+        fl__disk_lose(disk, CHECKPOINT);
+    host->damaged = hash_checkpoint(disk, &size);
+    fl__life_tell(state->member, "damaged", false,
+                  how == 2 ? "its checkpoint is GONE" : "its checkpoint is DAMAGED");
+}
+
+/* The older version of the library knows no builds. */
+void fl__releases_fill_options(const struct fl__replica_state *state, struct fl__dispatcher *dispatcher,
+                               struct fl_node_options *options)
+{
+    struct fl__sim_build *build = state->build;
+    const struct fl_replica_options named = {
+        .release = state->history->releases.is_named ? build->name : NULL, .build = build->source};
+    host_of(state)->dispatcher = dispatcher;
+    options->crash_record = &host_of(state)->record;
+    options->program_id = (uint8_t)build->source[0];
+    if (state->history->life->upgrade.old_nodes >> state->member->number & 1)
+        return;
+    fl__dispatcher_set_build(dispatcher, &named, options);
+    memcpy(build->label, dispatcher->build.label, sizeof build->label);
+}
+
+/* A trial can replay from the older snapshot, if the log reaches back to it, but not across a switch. */
+void fl__releases_open(const struct fl__replica_state *state)
+{
+    const struct fl_node *node = state->member->node;
+    struct fl__deployment *host = host_of(state);
+    struct fl__snapshot_id kept[2];
+    char path[FL__PATH_MAX];
+    size_t size;
+    host->was_judged = fl__release_record_find(&node->release.record, host->dispatcher->build.id) != NULL;
+    host->has_evidence = false;
+    host->may_differ = true;
+    if (is_hurt(state->member) ||
+        (host->damaged != 0 && host->damaged == hash_checkpoint(state->member->disk, &size)))
+        return;
+    fl__wal_snapshots(node->wal, kept);
+    fl__snapshot_path("data", kept[0].index, false, path, sizeof path);
+    const fl_index other =
+        fl__max(fl__prices_find_other(state, path), fl__prices_find_other(state, CHECKPOINT));
+    const fl_index oldest =
+        fl__max(fl__wal_compacted(node->wal), fl__max(node->release.since, node->release.record.base));
+    host->has_evidence = other > fl__max(kept[kept[1].index >= oldest].index, node->release.record.opened);
+    host->may_differ = other > node->release.record.base || state->history->releases.is_named;
+}
+
+/* From here on, members may report different states, and outvote each other. */
+static void note_unnoticed(struct fl__replica_history *history, uint32_t logic)
+{
+    fl__mark(history->life->result, FL__MARK_BUILD_UNNOTICED);
+    history->prices.unnoticed |= 1u << logic;
+    history->programs.is_spoiled = true;
+    for (uint32_t n = 0; n < FL__LIFE_NODES_MAX; n++)
+        history->life->nodes[n].had_wrong_state = true;
+}
+
+void fl__releases_check(struct fl__replica_state *state)
+{
+    struct fl__replica_history *history = state->history;
+    struct fl__replica_releases *releases = &history->releases;
+    struct fl__deployment *host = host_of(state);
+    struct fl__sim_build *build = state->build;
+    const struct fl__release_state *release = &state->member->node->release;
+    const char *verdict = state->member->node->machine_report.verdict;
+    const bool is_changed = strcmp(verdict, "changed") == 0;
+    if (host->dispatcher->outbox.session != 0 && host->dispatcher->batch_count == 0)
+        state->member->node->fatal.crashes->is_stale = false; /* As in replica/threads.c. */
+    host->has_stood_by |= release->mode == FL__RELEASE_STANDS_BY;
+    if (history->prices.unnoticed == 0 &&
+        ((is_changed && !host->may_differ) || strcmp(verdict, "differs") == 0))
+        fl__replica_state_fail(state, "verdict", "a build fails a trial on writes of its own logic");
+    if (history->prices.unnoticed == 0 && build->is_compatible && (is_changed || host->has_stood_by))
+        fl__replica_state_fail(state, "verdict", "a compatible build stands by, or counts as changed");
+    if (strcmp(verdict, "passed") == 0)
+        fl__mark(history->life->result, FL__MARK_BUILD_PASSED);
+    if (host->has_stood_by)
+        fl__mark(history->life->result,
+                 release->mode == FL__RELEASE_RUNS ? FL__MARK_BUILD_SWITCHED : FL__MARK_BUILD_STOOD_BY);
+    state->is_blind = release->mode == FL__RELEASE_UNADMITTED && !host->has_evidence && !releases->is_named;
+    build->was_blind |= !host->has_evidence && !releases->is_named && !host->was_judged;
+    if (release->mode == FL__RELEASE_RUNS && release->record.opened > releases->opened) {
+        releases->opened = release->record.opened;
+        releases->logic = build->logic;
+    }
+    if (build->was_blind && build->logic != releases->logic && release->record.opened == releases->opened &&
+        (release->mode == FL__RELEASE_RUNS ||
+         (release->mode == FL__RELEASE_STANDS_BY && release->write_limit != 0)))
+        note_unnoticed(history, build->logic);
+}
+
+void fl__releases_note_applied(const struct fl__replica_state *state, fl_index index)
+{
+    struct fl__crashes *crashes = (struct fl__crashes *)&host_of(state)->record;
+    crashes->reached = index > crashes->reached ? index : crashes->reached;
+}
+
+/* A power failure loses the last changes of the crash record. No callback has caused the death. */
+void fl__releases_stop(const struct fl__replica_state *state)
+{
+    struct fl__crashes *crashes = (struct fl__crashes *)&host_of(state)->record;
+    crashes->mark = 0;
+    if (state->member->is_killed)
+        return;
+    crashes->is_stale = true;
+    crashes->reached = fl__chance_from(&state->history->releases.chance, 0, crashes->reached);
+}
+
+/* ------------------------------------------------------------------------------------------- the operator */
+
+static void deploy(struct fl__replica_history *history, uint32_t n, struct fl__sim_build *build,
+                   bool is_clean)
+{
+    struct fl__replica_releases *releases = &history->releases;
+    char text[120];
+    releases->stepped_at = fl__life_now(history->life);
+    releases->pause_us = fl__chance_octave(&releases->chance, POLL_US, FL__SECOND);
+    releases->hosts[n].build = build;
+    releases->hosts[n].stop_by = releases->stepped_at + (is_clean ? STOP_US : 0);
+    (void)snprintf(text, sizeof text, "gets BUILD %s after a %s: price %u, checksum layout %u%s",
+                   build->source, is_clean ? "clean stop" : "kill", build->logic, build->layout,
+                   build->cannot_load ? ", no working load()" : "");
+    fl__life_tell(&history->life->nodes[n], "user", false, text);
+}
+
+static void begin_rollout(struct fl__replica_history *history)
+{
+    struct fl__replica_releases *releases = &history->releases;
+    struct fl__chance *chance = &releases->chance;
+    const struct fl_sim_life *life = history->life;
+    const bool is_protected = life->upgrade.done_at != FL__NEVER;
+    const uint64_t edit = fl__chance_below(chance, is_protected ? 2 * LOGIC : CANNOT_LOAD);
+    struct fl__sim_build *build = &releases->builds[releases->build_count];
+    *build = *releases->target;
+    build->source[0] = (char)('A' + releases->build_count++);
+    build->label[0] = '\0';
+    build->was_blind = false;
+    build->layout += edit == REFACTORING;
+    build->cannot_load = edit == CANNOT_LOAD;
+    build->logic = edit >= LOGIC ? releases->build_count : build->logic;
+    build->is_compatible &= edit < CANNOT_LOAD;
+    if (edit >= CANNOT_LOAD)
+        build->name[1] = (char)('0' + releases->build_count);
+    releases->previous = releases->target;
+    releases->target = build;
+    releases->is_rolling = life->plan.count > 1 && fl__chance_is(chance, 600);
+    releases->is_clean = fl__chance_is(chance, 600);
+    releases->restarts_left = build->cannot_load || fl__chance_is(chance, 300)
+                                  ? (uint32_t)fl__chance_from(chance, 1, life->plan.count)
+                                  : UINT32_MAX;
+    releases->may_need_operator =
+        !life->plan.is_calm || !(releases->is_clean || (releases->is_rolling && life->plan.count > 2));
+    const bool is_canary = releases->restarts_left <= life->plan.count / 2 && life->membership.every == 0;
+    for (uint32_t k = 0; k < releases->build_count && edit >= CANNOT_LOAD && !is_canary; k++)
+        releases->builds[k].is_compatible = false;
+}
+
+/* False: all members have the build that they keep. */
+static bool continue_rollout(struct fl__replica_history *history)
+{
+    struct fl__replica_releases *releases = &history->releases;
+    const uint32_t count = history->life->plan.count;
+    const uint32_t first = (uint32_t)fl__chance_below(&releases->chance, count);
+    bool has_deployed = false;
+    if (releases->restarts_left == 0) {
+        releases->target = releases->previous;
+        releases->restarts_left = UINT32_MAX;
+    }
+    for (uint32_t k = first; k < first + count && releases->restarts_left > 0; k++) {
+        if (releases->hosts[k % count].build == releases->target || (has_deployed && releases->is_rolling))
+            continue;
+        deploy(history, k % count, releases->target, releases->is_clean);
+        releases->restarts_left--;
+        has_deployed = true;
+    }
+    return has_deployed;
+}
+
+/* Follows the member's advice. */
+static void rescue(struct fl__replica_history *history, const struct fl__life_node *member)
+{
+    struct fl__replica_releases *releases = &history->releases;
+    struct fl_sim_life *life = history->life;
+    const struct fl__machine_report *advice = &member->node->machine_report;
+    struct fl_error_report report;
+    if (!releases->may_need_operator)
+        fl__life_fail(life, "operator",
+                      "operator: a cut needs the operator, although no fault has caused it");
+    if (fl__chance_is(&releases->chance, 100) &&
+        fl_node_skip(member->node, advice->cut_at, FL_SKIP_ACCEPT, &report) == FL_OK) {
+        fl__mark(life->result, FL__MARK_CUT_ACCEPTED);
+        for (size_t k = history->position_count - 1; history->positions[k].index >= advice->cut_at; k--)
+            history->positions[k].is_accepted = true;
+        return;
+    }
+    if (life->fault_at == FL__NEVER && ++releases->rescue_count > RESCUES_MAX)
+        fl__life_fail(life, "release",
+                      "release: the operator follows the advice for a cut, and that does not help");
+    fl__mark(life->result, FL__MARK_CUT_RESCUED);
+    for (struct fl__sim_build *build = releases->builds; build < releases->builds + releases->build_count;
+         build++)
+        if (build->label[0] && strstr(advice->awaits, build->label))
+            deploy(history, member->number, build, true);
+}
+
+/* Goes on with a stop. False: the member has no process that stays. */
+static bool runs(struct fl__life_node *member, const struct fl__deployment *host)
+{
+    if (member->power != FL__POWER_ON || host->stop_by == 0)
+        return member->power == FL__POWER_ON;
+    if (fl__life_now(member->life) >= host->stop_by ||
+        (!fl__node_is_paused(member) && fl__release_stop(member->node)))
+        fl__node_die(member, true);
+    return false;
+}
+
+void fl__releases_act(struct fl__replica_history *history)
+{
+    struct fl__replica_releases *releases = &history->releases;
+    struct fl_sim_life *life = history->life;
+    const fl_time_us now = fl__life_now(life);
+    const bool has_faults = life->fault_at != FL__NEVER;
+    const struct fl__life_node *cut = NULL;
+    bool all_pass = true, all_serve = true;
+    life->deploy_at = now + POLL_US;
+    for (struct fl__life_node *member = life->nodes; member < life->nodes + life->plan.count; member++) {
+        const struct fl__deployment *host = &releases->hosts[member->number];
+        const struct fl_replica_status *status = runs(member, host) ? &host->dispatcher->status : NULL;
+        if (is_hurt(member))
+            continue;
+        all_serve &= status && status->is_ready && member->node->release.mode == FL__RELEASE_RUNS;
+        all_pass &= status && (status->is_ready || status->is_standing_by);
+        cut = status && member->node->machine_report.cut_at != 0 ? member : cut;
+    }
+    if (cut && now < releases->uncut_at + PATIENCE_US)
+        return;
+    releases->uncut_at = now;
+    const bool must_pass = life->plan.is_calm && !releases->builds[releases->build_count - 1].cannot_load;
+    const bool may_step =
+        now >= releases->stepped_at + (all_pass    ? releases->pause_us
+                                       : must_pass ? 2 * STUCK_US
+                                                   : PATIENCE_US + (has_faults ? 0 : STOP_US));
+    if (cut)
+        rescue(history, cut);
+    else if (now > releases->stepped_at + STUCK_US && !all_serve)
+        fl__life_fail(life, "release", "release: long after the last restart, a member does not serve");
+    else if (!may_step || continue_rollout(history))
+        return;
+    else if (has_faults && history->prices.told != 0 && releases->build_count < FL__LOGICS_MAX - 1)
+        begin_rollout(history);
+    else if (!has_faults && all_serve)
+        life->deploy_at = FL__NEVER;
+}

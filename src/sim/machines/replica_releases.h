@@ -1,0 +1,74 @@
+/* replica_releases.h - an operator who deploys new builds of a simulated replica's program.
+ *
+ * A build has an edited comment, a refactored checksum, another logic, or a load() that fails. The operator
+ * restarts the members one by one or all at once, and may roll back halfway. A calm run has no other faults.
+ * replica_prices.h has the rule `rewrite`. These are the others:
+ *
+ *   verdict   No build stands by or counts as changed while it is compatible with all that may have served.
+ *   operator  In a calm run, each restarted member passes the probe. No cut needs the operator there, unless
+ *             all members were killed at once.
+ *   release   After the faults, the last rollout ends, and all members with a sound disk serve. The operator
+ *             helps only if a member reports a cut: with the build that it names, or by accepting the cut. */
+#ifndef FL_SIM_MACHINES_REPLICA_RELEASES_H
+#define FL_SIM_MACHINES_REPLICA_RELEASES_H
+
+#include "sim/machines/replica_prices.h"
+#include "sim/nodes/life.h"
+
+struct fl__dispatcher;
+struct fl__replica_history;
+
+struct fl__sim_build {
+    char source[4], name[4];
+    char label[16]; /* How members name it. */
+    uint32_t logic;
+    uint32_t layout; /* Of its checksum. */
+    bool cannot_load;
+    bool was_blind;     /* It has started without a verdict on a member without evidence. */
+    bool is_compatible; /* By the rule `verdict`. */
+};
+
+/* What outlives the processes of one node. */
+struct fl__deployment {
+    struct fl__sim_build *build;       /* Of the next process. */
+    struct fl__dispatcher *dispatcher; /* Of the running one. */
+    struct fl_crash_record record;
+    fl_time_us stop_by; /* 0: no stop is under way. */
+    uint64_t damaged;   /* A hash of the checkpoint after the last damage. */
+    bool has_evidence;  /* The history on its disk shows that the running build has another logic. */
+    bool may_differ;    /* Some saved write of this release may be of another logic. */
+    bool was_judged;    /* The configuration on its disk lists that build. */
+    bool has_stood_by;
+};
+
+struct fl__replica_releases {
+    struct fl__chance chance;
+    struct fl__sim_build builds[FL__LOGICS_MAX - 1], *target, *previous;
+    struct fl__deployment hosts[FL__LIFE_NODES_MAX];
+    uint32_t build_count;
+    uint32_t logic;         /* Of the latest release, */
+    fl_index opened;        /* which this entry has begun. */
+    uint32_t restarts_left; /* Until the rollback. */
+    uint32_t rescue_count;  /* Since the end of the faults. */
+    bool is_named, damages_checkpoints, may_need_operator;
+    bool is_rolling, is_clean; /* The present rollout. */
+    fl_time_us stepped_at, pause_us;
+    fl_time_us uncut_at; /* No member reported a cut then, or the operator acted. */
+};
+
+void fl__releases_draw(struct fl__replica_history *history);
+/* A process starts: gives it its build. */
+void fl__releases_start(struct fl__replica_state *state);
+void fl__releases_fill_options(const struct fl__replica_state *state, struct fl__dispatcher *dispatcher,
+                               struct fl_node_options *options);
+void fl__releases_open(const struct fl__replica_state *state);
+void fl__releases_note_applied(const struct fl__replica_state *state, fl_index index);
+/* After each turn of an actor. */
+void fl__releases_check(struct fl__replica_state *state);
+void fl__releases_stop(const struct fl__replica_state *state);
+/* A backup is restored, with one build on all members. */
+void fl__releases_restore(struct fl__replica_history *history);
+/* The operator's next step. Sets life->deploy_at. */
+void fl__releases_act(struct fl__replica_history *history);
+
+#endif
