@@ -420,8 +420,7 @@ static void end_failed_batch(struct fl__dispatcher *dispatcher, struct fl_node *
                              const struct fl__batch_task *task)
 {
     const struct fl__difference *difference = &task->difference;
-    if (node && node->release.mode == FL__RELEASE_ON_TRIAL && !node->fatal.must_reload &&
-        !task->lacks_state) {
+    if (node && node->release.mode != FL__RELEASE_RUNS && !node->fatal.must_reload && !task->lacks_state) {
         fl__trial_fail(
             node, difference->must_stop ? difference->index : task->batch->entries[task->applied_count].index,
             difference->must_stop, difference->must_stop ? difference->summary : task->failure);

@@ -201,14 +201,17 @@ bool fl__transfer_save_view(struct fl__dispatcher *dispatcher)
     return true;
 }
 
-/* A trial ends at its checkpoint, and the log has the digests of the last results only after that entry. */
+/* A trial ends at its checkpoint, and the log has the digests of the last results only after that entry.
+ * The low half depends only on which digests are known, and on their kinds: see C1 in result_check.h. */
 static uint64_t hash_open_results(const struct fl__sessions *sessions)
 {
     uint64_t hash = 0;
     for (const struct fl__session *session = sessions->list; session < sessions->list + sessions->count;
          session++)
-        for (uint64_t number = session->floor; number < session->next; number++)
-            hash = hash * 0x9e3779b97f4a7c15u + session->records[number % FL__PACK_WINDOW].outcome.digest;
+        for (uint64_t number = session->floor; number < session->next; number++) {
+            const uint32_t digest = session->records[number % FL__PACK_WINDOW].outcome.digest;
+            hash = hash * 0x9e3779b97f4a7c15u + ((uint64_t)digest << 32) + (digest & 3);
+        }
     return hash;
 }
 

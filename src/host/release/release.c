@@ -61,7 +61,8 @@ static bool is_barred(const struct fl_node *node)
            (has_level(node) || may_raise);
 }
 
-/* An unadmitted build replays the log that it has started with, for local reads. */
+/* An unadmitted build replays the log that it has started with. That serves local reads, and checks the
+ * results of the writes after the checkpoint. */
 static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
 {
     struct fl__release_tasks *tasks = node->release.tasks;
@@ -87,7 +88,7 @@ static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
     } else if (!fl__release_record_has_other_name(record, tasks->build.id) && (has_passed || is_trusted) &&
                !fl__standby_lacks_base(node)) {
         *limit = has_level(node) ? tasks->first_commit : UINT64_MAX;
-        tasks->asks = true;
+        tasks->asks = node->applier.applied >= tasks->first_commit || node->fatal.halt.index != 0;
         return FL__RELEASE_UNADMITTED;
     }
     return *limit == UINT64_MAX && !fl__standby_lacks_base(node) ? FL__RELEASE_RUNS : FL__RELEASE_STANDS_BY;
@@ -218,10 +219,7 @@ void fl__release_look(struct fl_node *node)
 
 fl_time_us fl__release_deadline(const struct fl_node *node)
 {
-    const struct fl__release_tasks *tasks = node->release.tasks;
-    const bool has_work =
-        tasks && node->raft && (node->release.mode != FL__RELEASE_RUNS || tasks->checkpoints.due_at != 0);
-    return has_work ? node->now + node->options.heartbeat_us : UINT64_MAX;
+    return node->release.tasks ? node->now + node->options.heartbeat_us : UINT64_MAX;
 }
 
 int fl__release_hear(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)

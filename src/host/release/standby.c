@@ -14,27 +14,27 @@
 #define REQUEST_EVERY_US 15000000u /* Longer than a request for a snapshot lasts. */
 
 /* The newest snapshot from which the log goes on in this release. Index 0: there is none. */
-static struct fl__snapshot_id find_snapshot(const struct fl_node *node)
+static struct fl__snapshot_id find_snapshot(const struct fl_node *node, fl_index excluded)
 {
     struct fl__snapshot_id kept[2];
     fl__wal_snapshots(node->wal, kept);
     for (int k = 0; k < 2; k++)
         if (!fl__release_record_voids(&node->release.record, kept[k].index) &&
-            kept[k].index >= fl__wal_compacted(node->wal))
+            kept[k].index >= fl__wal_compacted(node->wal) && kept[k].index != excluded)
             return kept[k];
     return (struct fl__snapshot_id){0};
 }
 
 static fl_index find_saved(const struct fl_node *node)
 {
-    const fl_index snapshot = find_snapshot(node).index, checkpoint = node->release.checkpoint.id.index;
+    const fl_index snapshot = find_snapshot(node, 0).index, checkpoint = node->release.checkpoint.id.index;
     return checkpoint > snapshot ? checkpoint : snapshot;
 }
 
 bool fl__standby_lacks_base(const struct fl_node *node)
 {
     const struct fl__release_record *record = &node->release.record;
-    return record->opened != 0 && find_snapshot(node).index == 0 &&
+    return record->opened != 0 && find_snapshot(node, 0).index == 0 &&
            (record->base != 0 || fl__wal_compacted(node->wal) != 0);
 }
 
@@ -116,11 +116,12 @@ void fl__standby_fill_report(const struct fl_node *node, struct fl__release_repo
     const fl_index applied = node->applier.applied, closed = release->record.closed;
     const bool is_of_use = node->snapshots.quarantine.outvoted == 0 && !fl__standby_lacks_base(node) &&
                            !fl__fatal_is_void(node, find_saved(node));
+    const fl_index damaged = fl__load_damaged(node) > release->loaded ? fl__load_damaged(node) : 0;
     if (is_of_use)
-        out->snapshot = find_snapshot(node);
+        out->snapshot = find_snapshot(node, damaged);
     if (release->mode != FL__RELEASE_STANDS_BY)
         return;
-    out->saved = is_of_use ? find_saved(node) : 0;
+    out->saved = is_of_use && find_saved(node) != damaged ? find_saved(node) : out->snapshot.index;
     out->reached = crashes->is_stale ? UINT64_MAX : crashes->reached;
     if (is_of_use && fl__node_is_sure(node) &&
         (release->loaded >= out->saved || release->written > out->saved))

@@ -33,7 +33,9 @@ static bool awaits_trials(struct fl_node *node, uint64_t build)
         const struct fl__slot *slot = fl__reports_slot(node, k);
         /* A connection whose report has not come yet, unless the member is silent or has no build. */
         const bool is_new = !report && slot && node->now < slot->up_at + node->options.heartbeat_us;
-        if (!is_new && !(report && report->build == build && report->mode == FL__RELEASE_ON_TRIAL))
+        const bool replays = report && report->build == build && report->flags == 0 &&
+                             (report->mode == FL__RELEASE_ON_TRIAL || report->mode == FL__RELEASE_UNADMITTED);
+        if (!is_new && !replays)
             continue;
         *until = *until != 0 ? *until : node->now + TRIALS_US;
         return node->now < *until;

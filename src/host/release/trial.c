@@ -103,20 +103,30 @@ void fl__trial_fail(struct fl_node *node, fl_index index, bool has_other_results
     struct fl__release_tasks *tasks = node->release.tasks;
     struct fl__trial *trial = &tasks->trial;
     const struct fl__admission *listed = fl__release_record_find(&node->release.record, tasks->build.id);
+    const bool may_be_barred = node->release.mode == FL__RELEASE_UNADMITTED &&
+                               node->release.record.count > 0 && !tasks->build.only_reports;
+    if (trial->step == FL__TRIAL_OVER && !(has_other_results && may_be_barred))
+        return;
     (void)snprintf(trial->detail, sizeof trial->detail, "entry %" PRIu64 " %s%s%.120s", index,
                    has_other_results ? "has other results" : "fails", why[0] ? ": " : "", why);
     trial->has_failed = true;
-    if (!has_other_results && (!is_new_build(node) || (listed && listed->until != 0)))
+    if (trial->step == FL__TRIAL_OVER) { /* The write follows the reference, or there is none. */
+        fl__fatal_reload(node);
+        end(node, FL__VERDICT_CHANGED, NULL);
+    } else if (!has_other_results && (!is_new_build(node) || (listed && listed->until != 0))) {
         give_up(node, NULL);
-    else
+    } else {
         load_reference(node, trial);
+    }
 }
 
+/* Two hashes of results can be compared only if their low halves are equal. */
 static void judge_replay(struct fl_node *node, struct fl__trial *trial)
 {
     trial->replayed = trial->sample;
     trial->has_writes = node->release.written != 0;
-    trial->has_failed = trial->sample.results != trial->reference.results;
+    trial->has_failed = trial->sample.results != trial->reference.results &&
+                        (uint32_t)trial->sample.results == (uint32_t)trial->reference.results;
     (void)snprintf(trial->detail, sizeof trial->detail, "%s entry %" PRIu64,
                    trial->has_failed ? "a write has other results shortly before" : "the state differs after",
                    trial->reference.id.index);

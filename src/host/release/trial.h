@@ -11,7 +11,7 @@
 
 void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference);
 void fl__trial_look(struct fl_node *node); /* Once a turn, until the trial is over. */
-/* The replay has failed at this entry, or has computed other results there. */
+/* A replay has failed at this entry, or has computed other results there. That counts until the admission. */
 void fl__trial_fail(struct fl_node *node, fl_index index, bool has_other_results, const char *why);
 
 #endif

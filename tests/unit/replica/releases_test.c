@@ -239,3 +239,16 @@ TEST(test_a_majority_that_cannot_load_the_state_causes_no_switch)
     assert_int_equal(faulty_write(1), 13);
     faulty_end();
 }
+
+TEST(test_other_results_bar_a_build_even_without_a_checkpoint)
+{
+    begin(1, true);
+    restart(0, "a", 1);
+    assert_int_equal(faulty_read(0), 2);
+    faulty_stop(0);
+    assert_int_equal(unlink(checkpoint_of(0, false)), 0);
+    restart(0, "b", 10);
+    AWAIT(look(0)->report.cut_at != 0);
+    assert_string_equal(look(0)->report.verdict, "changed");
+    faulty_end();
+}
