@@ -25,7 +25,7 @@ struct fl__release_record {
     fl_index closed;                  /* The configuration that has ended it; 0: none has. */
     uint64_t next;                    /* The build for which it was ended. */
     fl_index left;                    /* The last configuration that removed a member. */
-    char label[FL__BUILD_LABEL_SIZE]; /* Of the build that was admitted last. */
+    char label[FL__BUILD_LABEL_SIZE]; /* Of a build that has run this release. */
     uint32_t count;
     struct fl__admission builds[FL__BUILDS_MAX]; /* The oldest first. */
 };

@@ -66,6 +66,18 @@ static bool admit(struct fl_node *node, const struct fl__release_report *report,
         awaits_trials(node, report->build))
         return false;
     fl__release_record_set(next, report->build, next->closed != 0 ? next->closed : UINT64_MAX);
+    if (next->closed == 0 && (next->count == 1 || report->build == node->release.tasks->build.id))
+        memcpy(next->label, report->label, sizeof next->label);
+    return true;
+}
+
+/* The advice for a cut must name a build that has run the last writes, and not a canary. */
+static bool relabel(struct fl_node *node, const struct fl__release_report *report,
+                    struct fl__release_record *next)
+{
+    if (report != &node->release.tasks->own || report->mode != FL__RELEASE_RUNS || report->build == 0 ||
+        next->count == 0 || strcmp(next->label, report->label) == 0)
+        return false;
     memcpy(next->label, report->label, sizeof next->label);
     return true;
 }
@@ -76,7 +88,8 @@ static bool close_release(struct fl_node *node, const struct fl__release_report 
                           struct fl__release_record *next)
 {
     const struct fl__admission *listed = fl__release_record_find(next, report->build);
-    if (next->closed != 0 || (listed && listed->until == UINT64_MAX) ||
+    if (next->closed != 0 || !(report->flags & FL__REPORT_HAS_STATE) ||
+        (listed && listed->until == UINT64_MAX) ||
         !has_majority(node, report->build, FL__REPORT_HAS_STATE, FL__REPORT_ASKS) ||
         (!listed && awaits_trials(node, report->build)))
         return false;
@@ -165,11 +178,12 @@ static bool open_release(struct fl_node *node, const struct fl__release_report *
 static bool decide(struct fl_node *node, struct fl__release_record *next)
 {
     static bool (*const rules[])(struct fl_node *, const struct fl__release_report *,
-                                 struct fl__release_record *) = {bar, admit, close_release, open_release};
+                                 struct fl__release_record *) = {bar, admit, close_release, open_release,
+                                                                 relabel};
     for (size_t rule = 0; rule < sizeof rules / sizeof *rules; rule++)
         for (uint32_t k = 0; k < node->roster.count; k++) {
             const struct fl__release_report *report = fl__reports_of(node, k);
-            if (report && report->flags != 0 && rules[rule](node, report, next))
+            if (report && rules[rule](node, report, next))
                 return true;
         }
     return false;
