@@ -6,6 +6,7 @@
 
 #include "host/common/directory.h"
 #include "host/common/report.h"
+#include "host/common/stamp.h"
 #include "log/log.h"
 
 #include <stdio.h>
@@ -67,13 +68,12 @@ static int sync_directory(const struct fl__join_directory *directory)
 /* The caller has the lock, and *listing has the mark. Leaves *listing up to date. */
 static int delete_node(const struct fl__join_directory *directory, struct listing *listing)
 {
+    static const char *const names[] = {"vote-1", "vote-2", FL__CHECKPOINT_NAME, FL__CHECKPOINT_NAME ".part"};
     int result = delete_file(directory, IDENTITY);
     if (result == FL_OK)
         result = sync_directory(directory);
-    if (result == FL_OK)
-        result = delete_file(directory, "vote-1");
-    if (result == FL_OK)
-        result = delete_file(directory, "vote-2");
+    for (size_t k = 0; result == FL_OK && k < sizeof names / sizeof *names; k++)
+        result = delete_file(directory, names[k]);
     while (result == FL_OK && listing->log_count > 0) {
         for (uint32_t k = 0; result == FL_OK && k < listing->log_count; k++)
             result = delete_file(directory, listing->logs[k]);

@@ -241,8 +241,10 @@ static void add_process(struct fl__reply *out, const struct fl__node_overview *o
     fl__metrics_gauge(out, "drained", overview->is_drained, "Whether the node is drained.");
     fl__metrics_counter(out, "quarantines_total", overview->events.counts[FL_NODE_OUTVOTED],
                         "Times that a majority has outvoted this node's state.");
+    const bool stands_by =
+        fl__faults_first(overview->node.faults, FL__SERVE) == fl__fault_row(FL__NODE_FAULT_STANDING_BY);
     fl__metrics_gauge(
-        out, "damaged", overview->node.damaged,
+        out, "damaged", overview->node.damaged && !stands_by,
         "Whether the node is out of service: damaged, stopped at an entry, refused by the other "
         "members, or of a cluster that has a successor.");
     fl__metrics_gauge(out, "two_clusters",

@@ -3,7 +3,8 @@
  * If a node has applied the entry, the stopped nodes copy its state. If none has, the leader has all skip it.
  * The leader checks the conditions for that once more, so a survey that is out of date does no harm.
  *
- * An entry whose results differ from those that callers got is never skipped, but may be accepted. */
+ * An entry whose results differ from those that callers got is never skipped, but may be accepted. So may
+ * a cut: the switch to a new release from a checkpoint that lacks the last writes. */
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
@@ -22,6 +23,7 @@
 #include <unistd.h>
 
 #define LOOK_US 50000u /* From one look at the cluster to the next. */
+#define ACCEPT_RISK "  risk   this changes acknowledged data: it may then contradict what callers were told\n"
 
 struct skipping {
     const struct fl__command_line *call;
@@ -30,7 +32,7 @@ struct skipping {
     struct fl__fatal_entry entry;  /* As it is now, */
     struct fl__fatal_entry agreed; /* and as the operator was told. */
     uint32_t asked;                /* A bit for each view whose node has got the request. */
-    bool is_copying, is_accepting;
+    bool is_copying, is_accepting, is_cutting;
     char index[24], options[FL__ADVICE_SIZE];
 };
 
@@ -142,6 +144,12 @@ static const struct fl__view *find_lost(const struct fl__survey *survey, uint32_
     return NULL;
 }
 
+/* Members with another build stand by after the switch too, so one that serves shows its end. */
+static bool awaits_switch(const struct skipping *skipping)
+{
+    return skipping->is_cutting && skipping->entry.passed[0] == '\0';
+}
+
 static bool is_at_work(const struct skipping *skipping)
 {
     for (unsigned i = 0; i < skipping->survey->count; i++) {
@@ -150,7 +158,7 @@ static bool is_at_work(const struct skipping *skipping)
             !view->ready)
             return true;
     }
-    return skipping->entry.stopped[0] != '\0' || skipping->entry.coming[0] != '\0';
+    return skipping->entry.stopped[0] != '\0' || skipping->entry.coming[0] != '\0' || awaits_switch(skipping);
 }
 
 /* False if no node is within the entry. */
@@ -183,13 +191,16 @@ static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
     }
     if (entry->stopped[0] == '\0' && say_still_applying(skipping))
         return FL__EXIT_UNKNOWN;
-    if (entry->stopped[0] != '\0' || entry->coming[0] != '\0') {
+    if (entry->stopped[0] != '\0' || entry->coming[0] != '\0' || awaits_switch(skipping)) {
         fl__say_error(FL__CODE_NOT_SKIPPED, "not past entry %s yet: %s", skipping->index,
-                      entry->stopped[0] != '\0' ? entry->stopped : entry->coming);
+                      entry->stopped[0] != '\0'  ? entry->stopped
+                      : entry->coming[0] != '\0' ? entry->coming
+                                                 : entry->away);
         fl__say_fact("do", "fairlead doctor%s", skipping->options);
         return FL__EXIT_UNKNOWN;
     }
-    printf("done: all nodes that answer are past entry %s\n", skipping->index);
+    printf("done: %s past entry %s\n",
+           skipping->is_cutting ? "the new release is" : "all nodes that answer are", skipping->index);
     if (next == 0)
         return FL__EXIT_OK;
     fl__say_error(FL__CODE_NOT_SKIPPED, "entry %" PRIu64 " cannot be applied either", next);
@@ -223,7 +234,7 @@ static int await(struct skipping *skipping)
     return code == FL__EXIT_OK ? say_outcome(skipping, find_lost(survey, answered)) : code;
 }
 
-/* ------------------------------------------------------------------------------------------ the four ways */
+/* ------------------------------------------------------------------------------------------ the five ways */
 
 static void say_entry(const struct skipping *skipping)
 {
@@ -265,7 +276,7 @@ static int accept_results(struct skipping *skipping)
     say_entry(skipping);
     printf(
         "  then   all nodes that have stopped at different results go on with those of their present program\n");
-    printf("  risk   the data may then contradict what callers were told\n");
+    printf(ACCEPT_RISK);
     if (entry->passed[0] != '\0')
         printf("         and differ from that of %s. Without --accept, that state is copied\n",
                entry->passed);
@@ -274,6 +285,34 @@ static int accept_results(struct skipping *skipping)
     skipping->is_accepting = true;
     const int code = ask_stopped_nodes(skipping, "ACCEPT");
     return code == FL__EXIT_OK ? await(skipping) : code;
+}
+
+/* A member whose switch to a new release needs an operator; NULL: there is none. */
+static const struct fl__view *find_cut(const struct fl__survey *survey)
+{
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        if (view->answers && view->cut_at != 0 && !fl__survey_is_gone(survey, view))
+            return view;
+    return NULL;
+}
+
+static int accept_cut(struct skipping *skipping, const struct fl__view *view)
+{
+    struct fl__problem problem;
+    if (view->cut_at != skipping->entry.index || !fl__settings_flag(&skipping->call->settings, "accept")) {
+        fl__say_error(FL__CODE_NOT_SKIPPED,
+                      "nothing was changed: the members wait for a switch to a new release");
+        fl__say_fact("do", "%s%s", view->awaits, skipping->options);
+        return FL__EXIT_REFUSED;
+    }
+    printf("No checkpoint has the writes from entry %s on.\n", skipping->index);
+    printf("  then   the new release runs them again\n" ACCEPT_RISK);
+    printf("  or     to keep the data as it is, follow: fairlead doctor%s\n", skipping->options);
+    if (!is_agreed(skipping, "Run these writes with the new release?"))
+        return FL__EXIT_REFUSED;
+    skipping->is_cutting = true;
+    return ask_node(skipping, view, "ACCEPT", &problem) ? await(skipping)
+                                                        : say_refused(skipping, view, &problem);
 }
 
 static bool is_risky(const struct fl__fatal_entry *entry)
@@ -353,7 +392,8 @@ static int refuse_skip(const struct skipping *skipping)
                       skipping->index);
         fl__say_fact("now", FL__OTHER_RESULTS);
         fl__say_fact("do", "start a corrected program, or a member that has applied the entry");
-        advise(skipping, "", "or, if the change is intended: ", entry->index, " --accept");
+        advise(skipping, "", "or accept the new results, which changes acknowledged data: ", entry->index,
+               " --accept");
     } else if (entry->old[0] != '\0') {
         fl__say_error(FL__CODE_NOT_SKIPPED, "the version on %s is too old to skip an entry", entry->old);
         fl__say_fact("do", "start all nodes with this version, then run this command again");
@@ -448,7 +488,8 @@ static int act(struct fl__survey *survey, const struct fl__asker *asker, const s
     snprintf(skipping.index, sizeof skipping.index, "%" PRIu64, index);
     fl__advice_cluster(&call->settings, skipping.options, sizeof skipping.options);
     fl__fatal_entry_find(survey, index, &skipping.entry);
-    return choose(&skipping);
+    const struct fl__view *waiting = skipping.entry.stopped[0] == '\0' ? find_cut(survey) : NULL;
+    return waiting != NULL ? accept_cut(&skipping, waiting) : choose(&skipping);
 }
 
 static int run_skip(const struct fl__command_line *call)
@@ -472,7 +513,9 @@ static int run_skip(const struct fl__command_line *call)
 
 static const struct fl__option skip_options[] = {
     {.name = "retry", .kind = FL__FLAG, .help = "do not skip: the nodes try the entry once more"},
-    {.name = "accept", .kind = FL__FLAG, .help = "do not skip: accept the new results of a changed program"},
+    {.name = "accept",
+     .kind = FL__FLAG,
+     .help = "do not skip: let a changed program change acknowledged data"},
     {.name = "force", .kind = FL__FLAG, .help = "even if an acknowledged write may be lost"},
     {.name = "yes", .kind = FL__FLAG, .help = "do not ask for confirmation"},
     ROWS_CLUSTER("30s"),
@@ -496,7 +539,8 @@ const struct fl__verb fl__verb_skip = {
         "the write may have been acknowledged to its client. Use --retry if the nodes were only killed, or "
         "have more memory now.\n\n"
         "A replica of the library can also stop because its program computes other results than callers got. Such "
-        "an entry is never skipped. Start a corrected program, or use --accept if the change is intended.\n\n"
+        "an entry is never skipped. Start a corrected program, or use --accept, which changes acknowledged data. "
+        "--accept also lets a new release run the last writes of an old one that was killed before it saved them.\n\n"
         "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 done, but a later entry cannot "
         "be applied either, 6 the outcome is unknown, or not all nodes are past the entry yet.",
 };

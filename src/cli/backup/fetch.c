@@ -153,7 +153,12 @@ static bool choose(struct fl__fetch *fetch)
     if (fetch->index == 0) {
         fl__say_error(FL__CODE_NODE_REFUSED,
                       "no node that answers has a snapshot, so there is nothing to save");
-        fl__say_fact("do", "to save the state of a running node, use `backup save` with --from-memory");
+        const struct fl__view *first = fl__survey_first_answering(nodes->survey);
+        fl__say_fact("now", "%s", nodes->survey->verdict);
+        fl__say_fact(
+            "do", first != NULL && fl__view_stands_by(first)
+                      ? "a member that stands by takes no snapshot. End its wait first: see fairlead doctor"
+                      : "to save the state of a running node, use `backup save` with --from-memory");
         return false;
     }
     ask(fetch, FL__NODES_ALL, NULL);

@@ -12,6 +12,8 @@
 /* A node applies a write before it acknowledges it, so the highest applied index covers all such writes. */
 static bool is_better(const struct fl__view *one, const struct fl__view *other)
 {
+    if (fl__view_stands_by(one) != fl__view_stands_by(other))
+        return fl__view_stands_by(other);
     if (fl__view_is_disputed(one) != fl__view_is_disputed(other))
         return fl__view_is_disputed(other);
     return one->applied > other->applied;
@@ -63,6 +65,8 @@ bool fl__fetch_from_memory(struct fl__nodes *nodes, struct fl__state_reader read
     const unsigned source = choose_source(nodes);
     if (source == nodes->count)
         return say_failed("no node in --node answers");
+    if (fl__view_stands_by(nodes->views[source]))
+        return say_failed("the node stands by, so its memory is not current");
     const struct fl__ask *ask = &nodes->asks[source];
     const struct fl__answer *answer = &ask->talk.answer;
     fl_time_us moved_at = fl__now();

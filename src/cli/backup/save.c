@@ -194,7 +194,8 @@ static void say_doubts(const struct saving *saving)
     if (!saving->has_leader)
         fprintf(
             stderr,
-            "  no working node that answers has a leader, so this is an existing snapshot, and no new one\n");
+            "  no working node that answers has a leader, so this is an existing snapshot, and no new one\n  the cluster is %s\n",
+            saving->survey->verdict);
     if (saving->place.is_unchanged)
         fprintf(stderr, "  %s held this snapshot already: the backup is not a new one\n", saving->place.path);
     if (saving->place.objection != NULL)

@@ -213,6 +213,7 @@ static void say_success(const struct waiting *waiting, fl_time_us took)
         else if (view->snapshot <= waiting->behind)
             printf("  %s has taken none: it %s\n", view->name,
                    fl__view_is_quarantined(view) ? "is quarantined"
+                   : fl__view_stands_by(view)    ? "stands by"
                    : view->damaged               ? "is damaged"
                                                  : "has no leader");
     }

@@ -154,6 +154,8 @@ enum fl__cli_code {
     FL__CODE_NAMESAKES = 4055,          /* A member runs, and so does or did a successor of its name. */
     FL__CODE_TWO_VOTERS = 4056,         /* There are two voters. */
     FL__CODE_MACHINE_FAILS = 4057,      /* A node cannot save or load its state, or another callback fails. */
+    FL__CODE_STANDS_BY = 4058,          /* A replica waits for the switch to a new release. */
+    FL__CODE_VERDICT = 4059,            /* A replica serves, although its replay was not confirmed. */
     FL__CODE_NOT_CHECKED = 4070,        /* The cluster reaches a node, and the command does not. */
     FL__CODE_OTHER_CLUSTER = 4071,      /* An address of --node leads to another cluster. */
 };

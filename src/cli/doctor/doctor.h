@@ -182,6 +182,7 @@ bool fl__disk_had_damage(const struct fl__vitals *vitals);
 fl__node_rule fl__rules_machine_fails;
 fl__node_rule fl__rules_machine_results;
 fl__node_rule fl__rules_machine_history;
+fl__node_rule fl__rules_machine_standby, fl__rules_machine_verdict;
 
 /* --------------------------------------------------------- reported faults (rules_faults.c, rules_sync.c) */
 

@@ -104,7 +104,8 @@ static void say_remedy(const struct fl__exam *exam, const struct fl__fatal_entry
         fl__finding_say(out, "do", "start a corrected program on %s, with the same data", entry->stopped);
         if (has_copy)
             fl__finding_say(out, "or", "copy the state of %s: %s%s", entry->passed, skip, options);
-        fl__finding_say(out, "or", "if the change is intended: %s --accept%s", skip, options);
+        fl__finding_say(out, "or", "accept the new results, which changes acknowledged data: %s --accept%s",
+                        skip, options);
         return;
     }
     if (has_copy)

@@ -575,6 +575,8 @@ static const struct {
     {.of_node = fl__absence_restarts},
     {.of_node = fl__rules_members_namesakes},
     {.of_cluster = fl__rules_members_two_voters},
+    {.of_node = fl__rules_machine_standby},
+    {.of_node = fl__rules_machine_verdict},
     {.of_node = fl__rules_faults},
     {.of_cluster = fl__rules_disk_full},
     {.of_node = fl__rules_machine_history},

@@ -402,7 +402,8 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
     const struct fl__survey *survey = &exam->survey;
     const struct fl__view *owner = find_unasked_owner(survey, FL_REFUSAL_DIRECTORY);
     if (survey->health != FL__UNAVAILABLE ||
-        (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0))
+        (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0) ||
+        (fl__survey_leader(survey) != NULL && fl__findings_include(out, FL__CODE_STANDS_BY, 0)))
         return;
     const char *why = strchr(survey->verdict, ' ') + 1; /* Without its first word. */
     fl__finding_add(out, FL__PROBLEM, FL__CODE_UNAVAILABLE, "the cluster is unavailable: %s", why);

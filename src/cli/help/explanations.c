@@ -530,7 +530,7 @@ static const struct fl_explanation pages[] = {
      "The process crashed twice while it applied this entry, or memory ran out within it. The cause is a "
      "bug, too little memory, or a node that was killed twice during a long command. A replica of the library may also stop "
      "because its program now computes other results than callers got. Nothing is lost then: start a corrected "
-     "program, or, if the change is intended, run fairlead skip with --accept.",
+     "program, or, if the change is intended, run fairlead skip with --accept, which changes acknowledged data.",
      "If memory ran out, restart the nodes with more (ulimit, cgroup); if they stay stopped, run fairlead skip "
      "with the index of the entry and --retry. Without --retry, that command may discard the entry's write: it "
      "shows what it will do, and asks for confirmation. Another version of the program tries the entry again automatically."},
@@ -688,6 +688,15 @@ static const struct fl_explanation pages[] = {
      "callback such as save() or load() fails, hangs or has crashed the process: the finding names it.",
      "Remove the cause, and keep the data directory. A node tries to load its state again by itself, after a pause of "
      "up to a minute. A failed snapshot is reported until a later one succeeds: fairlead snapshot takes one."},
+    {FL__CODE_STANDS_BY, "problem", "a replica stands by",
+     "The member votes and stores the log, but runs no write, and its calls wait. Its data is intact.",
+     "Its program has another release name than the cluster's, or has replayed the log to another state.",
+     "Give a majority of the voters one build, which then takes over the state. If the old release was killed while "
+     "busy, run it once more on one member. See docs/library/changing-your-program.md."},
+    {FL__CODE_VERDICT, "warning", "a replica serves, although its replay was not confirmed",
+     "The member's replay has reached another state than its checkpoint has, or the two could not be compared.",
+     "The program has changed, or its writes are not deterministic. The finding has the member's reason.",
+     "Check the data, and give each change of the logic a new release name: docs/library/changing-your-program.md."},
     {FL__CODE_NOT_CHECKED, "hint", "a node is up, but the command cannot reach its address",
      "The cluster hears from this node, but the command cannot reach its Redis port. Another member forwards the "
      "command's requests to it. If one of the two runs an older version, that fails: then the node's disk, memory, "

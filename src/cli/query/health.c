@@ -267,6 +267,7 @@ enum condition {
     CATCHING_UP,
     LAGGING,
     DAMAGED,
+    STANDING_BY,
     QUARANTINED,
     SUSPENDED,
     HUNG,
@@ -284,11 +285,13 @@ static const struct {
     uint64_t faults; /* A fault that is not listed means DAMAGED or IMPAIRED, by what it forbids. */
 } conditions[] = {
     [CATCHING_UP] = {"catching up", NULL, true,
-                     FL__FAULT(LOADING) | FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP) | FL__FAULT(REMOVED)},
+                     FL__FAULT(LOADING) | FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP) | FL__FAULT(REMOVED) |
+                         FL__FAULT(ON_TRIAL)},
     [LAGGING] = {"lagging", NULL, true,
                  FL__FAULT(LAGGING) | FL__FAULT(APPLIES_LATE) | FL__FAULT(READS_WAIT) |
                      FL__FAULT(PASSED_OVER)},
     [DAMAGED] = {"damaged", "damaged", false, 0},
+    [STANDING_BY] = {"standing by", "stands by", true, FL__FAULT(STANDING_BY)},
     [QUARANTINED] = {"quarantined", "quarantined", true, FL__FAULT(QUARANTINED) | FL__FAULT(OUTVOTED)},
     [SUSPENDED] = {"suspended", "suspended", true,
                    FL__FAULT(LOAD_FAILED) | FL__FAULT(CALLBACK_STUCK) | FL__FAULT(CANNOT_APPLY) |
@@ -355,6 +358,12 @@ static void count_voter(const struct fl__survey *survey, const struct fl__view *
     tally->denying += view->answers
                           ? fl__view_is_relayed(view) && fl__problem_is_reply(&view->problem)
                           : fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS;
+}
+
+/* No voter works, and the cause is in their state machines. */
+static bool is_halted(const struct tally *tally)
+{
+    return tally->in[WORKING] == 0 && tally->in[STOPPED] + tally->in[SUSPENDED] + tally->in[STANDING_BY] > 0;
 }
 
 static void append_count(char *text, size_t size, unsigned count, const char *what)
@@ -445,8 +454,7 @@ static void judge_unavailable(struct fl__survey *survey, const struct tally *tal
         survey->is_new = true;
         judge_new(survey);
     } else {
-        const bool is_stopped = tally->in[STOPPED] + tally->in[SUSPENDED] > 0 && survey->up == 0 &&
-                                tally->running > survey->voters / 2;
+        const bool is_stopped = is_halted(tally) && tally->running > survey->voters / 2;
         snprintf(survey->verdict, sizeof survey->verdict, "unavailable: %u of %u up%s%s", tally->running,
                  survey->voters, extra,
                  is_stopped           ? ""
@@ -489,8 +497,7 @@ void fl__survey_judge(struct fl__survey *survey)
     for (enum condition k = is_led ? CATCHING_UP : DAMAGED; k < WORKING; k++)
         append_count(extra, sizeof extra, k == FULL && names_disks ? 0 : tally.in[k], conditions[k].counted);
     append_count(extra, sizeof extra, tally.denying, "turning this command away");
-    if (is_led && survey->has_quorum && (tally.in[STOPPED] + tally.in[SUSPENDED] == 0 || survey->up > 0) &&
-        !is_new(survey))
+    if (is_led && survey->has_quorum && !is_halted(&tally) && !is_new(survey))
         judge_serving(survey, &tally, extra);
     else
         judge_unavailable(survey, &tally, extra);

@@ -113,6 +113,8 @@ static void show(struct fl__progress *progress, const struct fl__view *view, con
         fl__job_line(job, text, sizeof text);
     else if (!view->answers && !view->is_up)
         snprintf(text, sizeof text, "does not answer: %s", view->problem.text);
+    else if (fl__view_stands_by(view))
+        snprintf(text, sizeof text, "stands by: %s", view->verdict_detail);
     else if (lag->behind == 0)
         snprintf(text, sizeof text, "has the log, and is applying it");
     else

@@ -50,6 +50,8 @@ static const char *explain_obstacle(const struct fl__view *view)
         {"no-quorum", "does not reach a majority"},
         {"fewer-links", "reaches fewer members than the leader"},
     };
+    if (fl__view_stands_by(view))
+        return "stands by";
     if (!view->voter && strcmp(view->placement.obstacle, "no-voter") == 0)
         return "is not a voter";
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)

@@ -252,6 +252,12 @@ bool fl__view_is_catching_up(const struct fl__view *view);
 /* A fault of the node's disk or state in a word or two, such as "suspended"; NULL: it has none. */
 const char *fl__view_impairment(const struct fl__survey *survey, const struct fl__view *view);
 
+/* Its build may not run the cluster's writes. It still votes, and stores the log. */
+static inline bool fl__view_stands_by(const struct fl__view *view)
+{
+    return fl__faults_first(fl__view_faults(view), FL__SERVE) == fl__fault_row(FL__NODE_FAULT_STANDING_BY);
+}
+
 /* Its own results differ from those that callers got, and no stop at an entry says so. */
 static inline bool fl__view_has_other_results(const struct fl__view *view)
 {

@@ -56,6 +56,12 @@ static void add_machine(cJSON *json, const struct fl__view *view)
     fl__json_add_integer(json, "results_differ", view->results_differ);
     fl__json_add_text(json, "results_detail", view->results_detail);
     fl__json_add_integer(json, "overruled", view->overruled);
+    fl__json_add_text(json, "build", view->build);
+    fl__json_add_text(json, "verdict", view->verdict);
+    fl__json_add_text(json, "verdict_detail", view->verdict_detail);
+    fl__json_add_text(json, "awaits", view->awaits);
+    fl__json_add_integer(json, "cut_at", view->cut_at);
+    fl__json_add_integer(json, "checkpoint", view->checkpoint);
     cJSON *faults = cJSON_AddArrayToObject(json, "faults");
     for (enum fl__fault_id id = 0; id < FL__NODE_FAULT_COUNT; id++)
         if (fl__view_faults(view) >> id & 1)
@@ -94,7 +100,7 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     fl__json_add_number(json, "behind", up && survey->leader < survey->count,
                         fl__survey_behind(survey, view));
     cJSON_AddBoolToObject(json, "ready", view->ready);
-    cJSON_AddBoolToObject(json, "damaged", view->damaged);
+    cJSON_AddBoolToObject(json, "damaged", view->damaged && !fl__view_stands_by(view));
     fl__json_add_text(json, "damage", view->damage);
     fl__json_add_integer(json, "fatal", view->fatal);
     fl__json_add_number(json, "applying", up, view->applying);
@@ -202,7 +208,7 @@ static int print_json(const struct fl__survey *survey)
 enum fl__colour fl__status_colour(const struct fl__survey *survey, unsigned node)
 {
     const struct fl__view *view = &survey->views[node];
-    if (!view->is_up || view->damaged)
+    if (!view->is_up || (view->damaged && !fl__view_stands_by(view)))
         return FL__RED;
     if (node == survey->leader_seen)
         return FL__GREEN;
@@ -411,7 +417,7 @@ static void print_machines(const struct fl__survey *survey, FILE *out)
 }
 
 /* An application that never sets its version has 0 on all members. */
-static void print_application_versions(const struct fl__survey *survey, FILE *out)
+static void print_builds_and_versions(const struct fl__survey *survey, FILE *out)
 {
     char list[FL_MEMBERS_MAX * (FL_NAME_MAX + 24)] = "";
     unsigned order[FL_MEMBERS_MAX];
@@ -419,6 +425,10 @@ static void print_application_versions(const struct fl__survey *survey, FILE *ou
     fl__status_order(survey, order);
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[order[i]];
+        const bool is_untried = strcmp(view->verdict, "none") == 0 && view->verdict_detail[0] == '\0';
+        if (view->build[0] != '\0')
+            fprintf(out, "  build of %s: %s, verdict: %s\n", view->name, view->build,
+                    is_untried ? "none needed" : view->verdict);
         is_set |= view->application_version != 0;
         if (view->has_application_version)
             fl__text_append(list, sizeof list, ", ", "%llu on %s",
@@ -476,7 +486,7 @@ static void print_finding(const struct fl__exam *exam, const struct fl__finding 
     const uint32_t code = finding->code;
     const bool has_facts = code == FL__CODE_STOPPED_AT_ENTRY || code == FL__CODE_LONG_ENTRY ||
                            code == FL__CODE_CLOCKS || code == FL__CODE_LEFT_DRAINED ||
-                           code == FL__CODE_UPGRADE;
+                           code == FL__CODE_UPGRADE || code == FL__CODE_STANDS_BY;
     unsigned k = 0;
     if (finding->gravity == FL__HINT && !has_facts)
         return;
@@ -514,6 +524,8 @@ void fl__status_notes(const struct fl__survey *survey, const char *options, FILE
 {
     static const uint32_t noted[] = {FL__CODE_STOPPED_AT_ENTRY,
                                      FL__CODE_LONG_ENTRY,
+                                     FL__CODE_STANDS_BY,
+                                     FL__CODE_VERDICT,
                                      FL__CODE_DIFFERENT,
                                      FL__CODE_CLOCKS,
                                      FL__CODE_SCRUBBED,
@@ -526,7 +538,7 @@ void fl__status_notes(const struct fl__survey *survey, const char *options, FILE
     char program[FL__WORD_SIZE];
     fl__program(program);
     print_application(survey, out);
-    print_application_versions(survey, out);
+    print_builds_and_versions(survey, out);
     fl__succession_print(survey, out);
     print_reasons(survey, out);
     print_machines(survey, out);

@@ -105,6 +105,7 @@ static void overwrite_addition(void)
     fl__memory_crash(processes[0].io);
     stop(0);
     fl__disk_overwrite(joiner->disk, "data/log-of-my-own", 0, "x", 1);
+    fl__disk_overwrite(joiner->disk, "data/fairlead-checkpoint", 0, "x", 1);
     AWAIT(says(3, "starts again with an empty directory"));
     assert_true(joiner->count > 0);
     for (uint32_t place = 2; place <= 3; place++)
@@ -121,6 +122,7 @@ TEST(test_a_node_whose_addition_was_overwritten_starts_over_with_an_empty_machin
     assert_int_equal(processes[3].openings, 2);
     assert_int_equal(processes[3].restarts, 1);
     assert_true(has_file(3, "data/log-of-my-own"));
+    assert_false(has_file(3, "data/fairlead-checkpoint"));
     end();
 }
 

@@ -15,6 +15,7 @@
 
 struct counter {
     int value, step;
+    const char *release;
 };
 
 static char said[8000];
@@ -47,8 +48,11 @@ static struct fl_replica *open_replica(const struct place *place, struct counter
     char directory[sizeof place->path + 8];
     struct fl_replica *replica;
     (void)snprintf(directory, sizeof directory, "%s/n1", place->path);
-    const struct fl_replica_options options = {
-        .directory = directory, .name = "n1", .members = "n1=127.0.0.1:24190", .admin = ADMIN};
+    const struct fl_replica_options options = {.directory = directory,
+                                               .name = "n1",
+                                               .members = "n1=127.0.0.1:24190",
+                                               .admin = ADMIN,
+                                               .release = counter->release};
     const struct fl_application application = {.name = "counter",
                                                .state = counter,
                                                .apply = apply,
@@ -107,11 +111,43 @@ TEST(test_an_entry_with_new_results_is_never_skipped_but_can_be_accepted)
     assert_int_equal(run("skip", entry, "--force --yes"), 1);
     assert_non_null(strstr(said, "is never skipped"));
     assert_int_equal(run("skip", entry, "--accept"), 1); /* It has no terminal on which to ask. */
+    assert_non_null(strstr(said, "changes acknowledged data"));
     assert_int_equal(run("skip", entry, "--accept --yes"), 0);
     assert_int_equal(fl_replica_read(replica, "?", 1, 0, &result), FL_OK);
     assert_int_equal(*(const int *)result.data, 6);
     free(result.data);
     (void)await("status", "healthy");
+    fl_replica_free(replica);
+    place_remove(&place);
+}
+
+TEST(test_a_cut_is_accepted_only_for_its_entry_and_after_a_warning)
+{
+    struct place place;
+    struct counter old = {.step = 1, .release = "one"}, changed = {.step = 2, .release = "two"};
+    struct fl_result result;
+    char checkpoint[sizeof place.path + 32];
+    place_make(&place);
+    struct fl_replica *replica = open_replica(&place, &old);
+    assert_int_equal(fl_replica_write(replica, "+", 1, 0, NULL), FL_OK);
+    assert_int_equal(run("snapshot", 0, ""), 0);
+    assert_int_equal(fl_replica_write(replica, "+", 1, 0, NULL), FL_OK);
+    fl_replica_free(replica);
+    (void)snprintf(checkpoint, sizeof checkpoint, "%s/n1/fairlead-checkpoint", place.path);
+    assert_int_equal(unlink(checkpoint), 0); /* As after a kill, only the log has the second write. */
+    replica = open_replica(&place, &changed);
+    const unsigned entry = (unsigned)strtoul(await("doctor", " skip ") + strlen(" skip "), NULL, 10);
+    assert_true(strstr(said, "(one)") && strstr(said, " --accept --node " ADMIN));
+    assert_int_equal(run("status", 0, "-o json"), 3);
+    assert_non_null(strstr(said, "\"two\""));
+    assert_int_equal(run("skip", entry, "--force --yes"), 1);
+    assert_int_equal(run("skip", entry + 1, "--accept --yes"), 1);
+    assert_int_equal(run("skip", entry, "--accept"), 1);
+    assert_non_null(strstr(said, "changes acknowledged data"));
+    assert_int_equal(run("skip", entry, "--accept --yes"), 0);
+    assert_int_equal(fl_replica_read(replica, "?", 1, 0, &result), FL_OK);
+    assert_int_equal(*(const int *)result.data, 3);
+    free(result.data);
     fl_replica_free(replica);
     place_remove(&place);
 }
