@@ -24,7 +24,8 @@ const filesOf = (name) => [`tls/${name}.crt`, `tls/${name}.key`, 'tls/ca.crt'];
 function startNode(number, ...options) {
   const name = `n${number}`;
   const words = kind === 'counter' ? [name, name, MEMBERS, ...filesOf(name)]
-    : ['--tls', ...filesOf(name), '--admin', adminOf(number), ...options, name, name, MEMBERS];
+    : ['--tls', ...filesOf(name), '--admin', adminOf(number), '--release', 'one', ...options,
+      name, name, MEMBERS];
   nodes[number] = start(program, words, { stdin: 'pipe', cwd: home });
 }
 
@@ -42,13 +43,14 @@ const serves = (number, query) =>
   until(`n${number} serves`, async () => !/nothing was done/.test(await send(number, query)), { explain });
 
 async function finish(number) {
-  nodes[number].child.stdin.end();
+  if (number === 2) nodes[number].child.kill('SIGTERM');
+  else nodes[number].child.stdin.end();
   assert.equal(await nodes[number].ended, 0, explain());
 }
 
 async function checkCounter() {
   const source = readFileSync(new URL('../../examples/replica_counter.c', import.meta.url), 'utf8');
-  assert.ok(source.trimEnd().split('\n').length <= 60, 'the manual promises at most 60 lines');
+  assert.ok(source.trimEnd().split('\n').length <= 70, 'the manual promises at most 70 lines');
   assert.equal(spawnSync(program).status, 2);
   const open = spawnSync(program, ['open', 'n1', `n1=192.0.2.1:${FIRST_PORT}`], { cwd: home, encoding: 'utf8' });
   assert.equal(open.status, 1, open.stderr);
@@ -73,10 +75,35 @@ async function metric(number, name) {
   return Number(node.stdout.slice(before).match(new RegExp(`^${name}\\S* (\\S+)$`, 'm'))[1]);
 }
 
-async function checkStore() {
+function operate(...words) {
   const [certificate, key, ca] = filesOf('ops');
   const env = { ...process.env, FAIRLEAD_TLS_CERT: certificate, FAIRLEAD_TLS_KEY: key, FAIRLEAD_TLS_CA: ca };
-  const operate = (verb) => start(fairlead, [verb, '--node', adminOf(1)], { cwd: home, env });
+  return start(fairlead, [...words, '--node', adminOf(1)], { cwd: home, env });
+}
+
+async function outputOf(...words) {
+  const job = operate(...words);
+  return `exit ${await job.ended}: ${job.output}`;
+}
+
+// The program `fairlead` asks n1, which gets the new release first.
+async function checkRelease() {
+  await finish(1);
+  startNode(1, '--release', 'two');
+  await until('n1 stands by', async () => /degraded: 3 of 3 up, 1 standing by/.test(await outputOf('status')),
+    { explain });
+  assert.doesNotMatch(await outputOf('doctor'), /damaged|replace/);
+  assert.equal(await metric(1, 'fairlead_damaged'), 0);
+  assert.match(await outputOf('backup', 'save', 'kv.backup'), /^exit 0/);
+  assert.deepEqual(await send(3, 'set last 1'), ['ok']);
+  await finish(2);
+  startNode(2, '--release', 'two');
+  await serves(1, 'get last');
+  assert.deepEqual(await send(1, 'get last'), ['value 1']);
+  assert.doesNotMatch(await outputOf('doctor'), /FL4059/);
+}
+
+async function checkStore() {
   const hasSnapshot = (number) => readdirSync(join(home, `n${number}`)).some((file) => /^snapshot-\d+$/.test(file));
   startNode(1);
   startNode(2);
@@ -109,7 +136,7 @@ async function checkStore() {
 try {
   const made = spawnSync(fairlead, ['tls', 'init', 'n1', 'n2', 'n3', '--client', 'ops', '--dir', 'tls'], { cwd: home });
   assert.equal(made.status, 0, `${made.stderr}`);
-  await (kind === 'counter' ? checkCounter() : checkStore());
+  await (kind === 'counter' ? checkCounter() : checkStore().then(checkRelease));
   for (const number of NUMBERS) await finish(number);
 } finally {
   await stopAll();

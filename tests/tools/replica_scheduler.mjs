@@ -75,7 +75,8 @@ try {
     interrupted.add(id);
   }
   for (const life of members.values()) {
-    life.child.stdin.end();
+    if (life.name === NAMES[0]) life.child.kill('SIGTERM');
+    else life.child.stdin.end();
     assert.equal(await life.ended, 0, `the exit status of ${life.name}`);
   }
   // The counts have shown that all jobs are finished. A killed worker may not have printed that.
