@@ -188,7 +188,6 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_BUILD_STOOD_BY] = "a replica stood by",
     [FL__MARK_BUILD_SWITCHED] = "a replica served after it had stood by",
     [FL__MARK_CUT_RESCUED] = "an operator ran a replica's old build once more",
-    [FL__MARK_CUT_ACCEPTED] = "an operator let a replica's new build replay writes",
     [FL__MARK_LASTING_SLOW_SYNC] = "lasting fault: syncs were slow",
     [FL__MARK_LASTING_HUNG_DISK] = "lasting fault: a disk hung",
     [FL__MARK_LASTING_FULL_DISK] = "lasting fault: a disk was full",

@@ -62,6 +62,7 @@ struct process {
     fl_time_us fix_at; /* The operator replaces its program then; 0: there is no need. */
     uint64_t told;     /* The position of the last write that has ended in peace. */
     bool is_locked;
+    bool was_removed; /* It forgets that while it tries a new connection. */
 };
 
 /* --------------------------------------------------------------------------------------------- the driver */
@@ -330,6 +331,7 @@ static void run_engine(struct process *process)
                                    ? turn_and_lose_a_pack(process)
                                    : fl__dispatcher_turn(&process->dispatcher);
     fl__coordination_check_process(&process->state);
+    process->was_removed |= process->dispatcher.outbox.is_removed;
     if (idle_us != UINT64_MAX)
         schedule(process, FL__ENGINE, now(&process->driver) + idle_us);
     if (process->dispatcher.outbox.writes.sent_count == FL__PACK_WINDOW)
@@ -403,7 +405,8 @@ static bool is_removed(const struct process *process)
 {
     const struct fl__dispatcher *dispatcher = &process->dispatcher;
     return process->run->history.life->membership.every > 0 &&
-           (dispatcher->outbox.is_removed || !fl__sessions_find(&dispatcher->sessions, dispatcher->self));
+           (dispatcher->outbox.is_removed || process->was_removed ||
+            !fl__sessions_find(&dispatcher->sessions, dispatcher->self));
 }
 
 static void on_done(void *context, int outcome, const void *result, size_t size)
@@ -413,6 +416,8 @@ static void on_done(void *context, int outcome, const void *result, size_t size)
     struct run *run = process->run;
     struct fl_sim_life *life = run->history.life;
     fl_assert(!process->is_locked);
+    if (process->state.build && process->state.member->node)
+        fl__releases_check(&process->state);
     const bool is_cut_off = fl__coordination_end_call(&process->state, call, outcome);
     fl__replica_call_end(&process->state, call, outcome, (struct fl_io_buffer){result, size});
     if (outcome == FL_OK && !call->is_read && call->is_of_peace)

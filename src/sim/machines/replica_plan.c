@@ -89,6 +89,6 @@ void fl__replica_plan_draw(struct fl__replica_plan *plan, struct fl__replica_his
         plan_passing_faults(plan, history, is_slow);
     fl__replica_programs_draw(&history->programs, life, &history->wrapper);
     /* A pack without results is unchecked, so the rule `replay` would not hold. */
-    if (history->programs.flaw < FL__FLAW_REPLAY && fl__chance_is(chance, 300) && !life->plan.has_releases)
+    if (history->programs.flaw < FL__FLAW_REPLAY && fl__chance_is(chance, 300))
         history->result_loss_chance = 20;
 }

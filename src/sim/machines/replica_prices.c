@@ -53,7 +53,8 @@ void fl__prices_tell(const struct fl__replica_state *state, uint32_t seen)
         const struct fl__replica_position *write = &state->history->positions[old->position];
         char text[120];
         if (old->logic == now->logic || write->is_accepted ||
-            (prices->unnoticed & (1u << old->logic | 1u << now->logic)))
+            write->index < prices->unnoticed_until[old->logic] ||
+            write->index < prices->unnoticed_until[now->logic])
             continue;
         (void)snprintf(text, sizeof text,
                        "a caller sees the price %u for entry %llu, and an earlier one saw %u", now->logic,

@@ -25,9 +25,10 @@ struct fl__price {
 struct fl__replica_prices {
     struct fl__price *nodes; /* The first is the empty state. */
     size_t count, capacity;
-    uint32_t chance;    /* That a write stores a price, in a thousand. */
-    uint32_t told;      /* The latest state that a caller has seen. */
-    uint32_t unnoticed; /* Logics, as bits. */
+    uint32_t chance; /* That a write stores a price, in a thousand. */
+    uint32_t told;   /* The latest state that a caller has seen. */
+    fl_index
+        unnoticed_until[FL__LOGICS_MAX]; /* The switch after that logic has run unnoticed; 0: it has not. */
 };
 
 void fl__prices_init(struct fl__replica_prices *prices, uint32_t chance);

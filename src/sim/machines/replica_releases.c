@@ -33,7 +33,7 @@ void fl__releases_draw(struct fl__replica_history *history)
     releases->target = releases->previous = &releases->builds[releases->build_count++];
     *releases->target =
         (struct fl__sim_build){.source = "A", .name = "v1", .logic = 1, .is_compatible = true};
-    fl__prices_init(&history->prices, fl__chance_is(chance, 700) ? 1000 : 100);
+    fl__prices_init(&history->prices, fl__chance_is(chance, 850) ? 1000 : 100);
     fl__releases_restore(history);
     life->deploy_at = fl__chance_from(chance, FL__SECOND / 2, 3 * FL__SECOND);
     life->heals_all = true;
@@ -47,7 +47,7 @@ void fl__releases_restore(struct fl__replica_history *history)
     for (uint32_t n = 0; n < FL__LIFE_NODES_MAX; n++)
         releases->hosts[n].build = releases->target;
     releases->restarts_left = UINT32_MAX;
-    releases->logic = releases->target->logic;
+    releases->serving = releases->target;
     releases->opened = 0;
     history->prices.told = fl__prices_rewind(&history->prices, history->prices.told, history->returned);
 }
@@ -80,7 +80,6 @@ void fl__releases_start(struct fl__replica_state *state)
     host->has_stood_by = false;
     state->build = host->build;
     state->program.was_wrong = !releases->is_named && !host->build->is_compatible; /* In its replay. */
-    state->program.summarizes = state->history->programs.summarizes;
     const uint64_t how = fl__chance_below(&releases->chance, 12);
     if (!releases->damages_checkpoints || state->history->life->fault_at == FL__NEVER || how > 2 ||
         hash_checkpoint(disk, &size) == 0)
@@ -122,8 +121,7 @@ void fl__releases_open(const struct fl__replica_state *state)
     size_t size;
     host->was_judged = fl__release_record_find(&node->release.record, host->dispatcher->build.id) != NULL;
     host->has_evidence = false;
-    host->may_differ = true;
-    if (is_hurt(state->member) ||
+    if (is_hurt(state->member) || state->build->cannot_load ||
         (host->damaged != 0 && host->damaged == hash_checkpoint(state->member->disk, &size)))
         return;
     fl__wal_snapshots(node->wal, kept);
@@ -133,14 +131,13 @@ void fl__releases_open(const struct fl__replica_state *state)
     const fl_index oldest =
         fl__max(fl__wal_compacted(node->wal), fl__max(node->release.since, node->release.record.base));
     host->has_evidence = other > fl__max(kept[kept[1].index >= oldest].index, node->release.record.opened);
-    host->may_differ = other > node->release.record.base || state->history->releases.is_named;
 }
 
 /* From here on, members may report different states, and outvote each other. */
 static void note_unnoticed(struct fl__replica_history *history, uint32_t logic)
 {
     fl__mark(history->life->result, FL__MARK_BUILD_UNNOTICED);
-    history->prices.unnoticed |= 1u << logic;
+    history->prices.unnoticed_until[logic] = UINT64_MAX;
     history->programs.is_spoiled = true;
     for (uint32_t n = 0; n < FL__LIFE_NODES_MAX; n++)
         history->life->nodes[n].had_wrong_state = true;
@@ -155,13 +152,15 @@ void fl__releases_check(struct fl__replica_state *state)
     const struct fl__release_state *release = &state->member->node->release;
     const char *verdict = state->member->node->machine_report.verdict;
     const bool is_changed = strcmp(verdict, "changed") == 0;
+    const bool is_current = release->record.opened == releases->opened;
     if (host->dispatcher->outbox.session != 0 && host->dispatcher->batch_count == 0)
         state->member->node->fatal.crashes->is_stale = false; /* As in replica/threads.c. */
     host->has_stood_by |= release->mode == FL__RELEASE_STANDS_BY;
-    if (history->prices.unnoticed == 0 &&
-        ((is_changed && !host->may_differ) || strcmp(verdict, "differs") == 0))
+    if (!history->programs.is_spoiled &&
+        ((is_changed && is_current && build->name[1] == releases->serving->name[1]) ||
+         strcmp(verdict, "differs") == 0))
         fl__replica_state_fail(state, "verdict", "a build fails a trial on writes of its own logic");
-    if (history->prices.unnoticed == 0 && build->is_compatible && (is_changed || host->has_stood_by))
+    if (!history->programs.is_spoiled && build->is_compatible && (is_changed || host->has_stood_by))
         fl__replica_state_fail(state, "verdict", "a compatible build stands by, or counts as changed");
     if (strcmp(verdict, "passed") == 0)
         fl__mark(history->life->result, FL__MARK_BUILD_PASSED);
@@ -172,9 +171,12 @@ void fl__releases_check(struct fl__replica_state *state)
     build->was_blind |= !host->has_evidence && !releases->is_named && !host->was_judged;
     if (release->mode == FL__RELEASE_RUNS && release->record.opened > releases->opened) {
         releases->opened = release->record.opened;
-        releases->logic = build->logic;
+        releases->serving = build;
+        for (uint32_t k = 0; k < FL__LOGICS_MAX; k++)
+            history->prices.unnoticed_until[k] =
+                fl__min(history->prices.unnoticed_until[k], releases->opened);
     }
-    if (build->was_blind && build->logic != releases->logic && release->record.opened == releases->opened &&
+    if (build->was_blind && build->logic != releases->serving->logic && is_current &&
         (release->mode == FL__RELEASE_RUNS ||
          (release->mode == FL__RELEASE_STANDS_BY && release->write_limit != 0)))
         note_unnoticed(history, build->logic);
@@ -267,7 +269,7 @@ static bool continue_rollout(struct fl__replica_history *history)
     return has_deployed;
 }
 
-/* Follows the member's advice. */
+/* Follows the member's advice. A broken build cannot help, and neither may any after two logics have run. */
 static void rescue(struct fl__replica_history *history, const struct fl__life_node *member)
 {
     struct fl__replica_releases *releases = &history->releases;
@@ -277,9 +279,14 @@ static void rescue(struct fl__replica_history *history, const struct fl__life_no
     if (!releases->may_need_operator)
         fl__life_fail(life, "operator",
                       "operator: a cut needs the operator, although no fault has caused it");
-    if (fl__chance_is(&releases->chance, 100) &&
+    struct fl__sim_build *old = NULL;
+    for (uint32_t k = 0; k < releases->build_count; k++)
+        if (releases->builds[k].label[0] && strstr(advice->awaits, releases->builds[k].label))
+            old = &releases->builds[k];
+    const bool is_hopeless =
+        (old && old->cannot_load) || (history->programs.is_spoiled && releases->rescue_count > 0);
+    if ((fl__chance_is(&releases->chance, 100) || is_hopeless) &&
         fl_node_skip(member->node, advice->cut_at, FL_SKIP_ACCEPT, &report) == FL_OK) {
-        fl__mark(life->result, FL__MARK_CUT_ACCEPTED);
         for (size_t k = history->position_count - 1; history->positions[k].index >= advice->cut_at; k--)
             history->positions[k].is_accepted = true;
         return;
@@ -288,10 +295,9 @@ static void rescue(struct fl__replica_history *history, const struct fl__life_no
         fl__life_fail(life, "release",
                       "release: the operator follows the advice for a cut, and that does not help");
     fl__mark(life->result, FL__MARK_CUT_RESCUED);
-    for (struct fl__sim_build *build = releases->builds; build < releases->builds + releases->build_count;
-         build++)
-        if (build->label[0] && strstr(advice->awaits, build->label))
-            deploy(history, member->number, build, true);
+    releases->is_clean = true;
+    if (old)
+        deploy(history, member->number, old, true);
 }
 
 /* Goes on with a stop. False: the member has no process that stays. */
@@ -326,7 +332,8 @@ void fl__releases_act(struct fl__replica_history *history)
     if (cut && now < releases->uncut_at + PATIENCE_US)
         return;
     releases->uncut_at = now;
-    const bool must_pass = life->plan.is_calm && !releases->builds[releases->build_count - 1].cannot_load;
+    const bool must_pass = life->plan.is_calm && !history->programs.is_spoiled &&
+                           !releases->builds[releases->build_count - 1].cannot_load;
     const bool may_step =
         now >= releases->stepped_at + (all_pass    ? releases->pause_us
                                        : must_pass ? 2 * STUCK_US

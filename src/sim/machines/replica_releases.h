@@ -36,7 +36,6 @@ struct fl__deployment {
     fl_time_us stop_by; /* 0: no stop is under way. */
     uint64_t damaged;   /* A hash of the checkpoint after the last damage. */
     bool has_evidence;  /* The history on its disk shows that the running build has another logic. */
-    bool may_differ;    /* Some saved write of this release may be of another logic. */
     bool was_judged;    /* The configuration on its disk lists that build. */
     bool has_stood_by;
 };
@@ -46,10 +45,10 @@ struct fl__replica_releases {
     struct fl__sim_build builds[FL__LOGICS_MAX - 1], *target, *previous;
     struct fl__deployment hosts[FL__LIFE_NODES_MAX];
     uint32_t build_count;
-    uint32_t logic;         /* Of the latest release, */
-    fl_index opened;        /* which this entry has begun. */
-    uint32_t restarts_left; /* Until the rollback. */
-    uint32_t rescue_count;  /* Since the end of the faults. */
+    const struct fl__sim_build *serving; /* The first build of the latest release. */
+    fl_index opened;                     /* The entry that has begun that release. */
+    uint32_t restarts_left;              /* Until the rollback. */
+    uint32_t rescue_count;               /* Since the end of the faults. */
     bool is_named, damages_checkpoints, may_need_operator;
     bool is_rolling, is_clean; /* The present rollout. */
     fl_time_us stepped_at, pause_us;
@@ -63,7 +62,7 @@ void fl__releases_fill_options(const struct fl__replica_state *state, struct fl_
                                struct fl_node_options *options);
 void fl__releases_open(const struct fl__replica_state *state);
 void fl__releases_note_applied(const struct fl__replica_state *state, fl_index index);
-/* After each turn of an actor. */
+/* After each turn of an actor, and before a call ends. */
 void fl__releases_check(struct fl__replica_state *state);
 void fl__releases_stop(const struct fl__replica_state *state);
 /* A backup is restored, with one build on all members. */
