@@ -37,11 +37,14 @@ const counts = { passed: 0, failed: 0 };
 
 let latest = 'none';
 
-// The runner sends this signal to a job that takes too long. Puppeteer kills its browsers when this process exits.
-process.on('SIGTERM', () => {
-  console.log(`FAILED  stopped by SIGTERM; the last test that began: ${latest}`);
+// Puppeteer kills its browsers when this process exits.
+function abort(reason) {
+  console.log(`FAILED  ${reason}; the last test that began: ${latest}`);
   process.exit(1);
-});
+}
+
+// The runner sends this signal to a job that takes too long.
+process.on('SIGTERM', () => abort('stopped by SIGTERM'));
 
 // Runs one test; its failure is told, and ends nothing.
 export async function check(name, test) {
@@ -89,6 +92,8 @@ export async function openTab(
   await tab.emulateMediaFeatures([{ name: 'prefers-color-scheme', value: theme }]);
   tab.on('request', (request) => requests.add(request.url()));
   tab.on('pageerror', (error) => trouble.push(`error: ${error.message}`));
+  // A crashed tab answers no call, so each would wait for its time-out.
+  tab.on('error', () => abort("the browser's renderer has crashed"));
   tab.on('console', (line) => {
     const isIcon = line.location().url?.endsWith('/favicon.ico'); // Of what is no page: see openPlayground().
     if (line.type() === 'error' && !isIcon) trouble.push(`console: ${line.text()}`);
@@ -137,15 +142,16 @@ export async function mustBeQuiet(tab) {
 const fits = (name, wanted) => (wanted instanceof RegExp ? wanted.test(name) : name === wanted);
 
 // The browser is asked for one role: to be told the whole tree takes four times as long.
+// A navigation may replace the document between the two calls. Chromium then refuses the old document's object id.
+// It would accept a backend node id, and its renderer would crash.
 async function ofRole(tab, role) {
   tab.asked ??= await tab.createCDPSession();
-  for (let tries = 0; ; tries++)
+  for (const end = Date.now() + WAIT_MS; ; await pause(25))
     try {
-      const { root } = await tab.asked.send('DOM.getDocument', { depth: 0 });
-      return await tab.asked.send('Accessibility.queryAXTree', { backendNodeId: root.backendNodeId, role });
+      const { result } = await tab.asked.send('Runtime.evaluate', { expression: 'document' });
+      return await tab.asked.send('Accessibility.queryAXTree', { objectId: result.objectId, role });
     } catch (error) {
-      if (tries === 20) throw error; // The page may have gone between the two.
-      await pause(25);
+      if (tab.asked.detached || Date.now() >= end) throw error;
     }
 }
 

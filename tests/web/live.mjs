@@ -5,7 +5,7 @@
 //
 // FL_SCREENSHOTS=DIR: pictures of it are written there.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -40,6 +40,12 @@ const fairlead = (...words) => run(binary, [...words, '--dir', directory], { tim
 const site = (k) => `http://127.0.0.1:${port + 10 * (k - 1) + 2}`;
 if (pictures) mkdirSync(pictures, { recursive: true });
 
+// The nodes are daemons. After an aborted run, they would keep their ports from the next one.
+process.on('exit', () => {
+  spawnSync(binary, ['down', '--dir', directory], { timeout: 60000 });
+  rmSync(home, { recursive: true });
+});
+
 const browser = await launch();
 const canvas = await browser.newPage(); // Where pictures are looked at.
 const tab = await openTab(browser);
@@ -67,6 +73,20 @@ await check('a cluster begins, and each node has the page of all', async () => {
     assert.match(headline, /became leader of term/);
     assert.ok(!headline.includes(home), headline);
   }
+});
+
+await check('a search by role survives a navigation just before its query', async () => {
+  const { send } = tab.asked;
+  tab.asked.send = async (method, parameters) => {
+    if (method === 'Accessibility.queryAXTree') {
+      tab.asked.send = send;
+      await open(site(1));
+    }
+    return send.call(tab.asked, method, parameters);
+  };
+  assert.deepEqual(Object.keys(await nodes(tab)).sort(), ['n1', 'n2', 'n3']);
+  assert.equal(tab.url(), `${site(1)}/`);
+  await open(site(3));
 });
 
 await check('who only looks cannot act', async () => {
@@ -178,6 +198,8 @@ await check('a node that hangs is named, without any green, beside the pages of 
   await open(site(3));
   await until('the green of a healthy cluster', async () => (await greenOf(tab)) > 0);
   const { pid } = await (await fetch(`${site(3)}/status.json`)).json();
+  const resume = () => process.kill(pid, 'SIGCONT');
+  process.prependListener('exit', resume);
   process.kill(pid, 'SIGSTOP');
   try {
     // After three seconds: live_test.mjs counts them, by a clock that no busy machine holds up.
@@ -191,7 +213,8 @@ await check('a node that hangs is named, without any green, beside the pages of 
     await press(tab, 'n1', 'link');
     await settled((all) => all.n3?.role === 'down' && leaderOf(all), 'the page of n1, on which n3 is down');
   } finally {
-    process.kill(pid, 'SIGCONT');
+    process.off('exit', resume);
+    resume();
   }
   await settled((all) => all.n3.role === 'follower', 'its return');
 });
@@ -362,6 +385,4 @@ await check('without the default user each sees and does what he may', async () 
   await next.one.close();
 });
 
-await fairlead('down').catch(() => null);
-rmSync(home, { recursive: true });
 finish();
