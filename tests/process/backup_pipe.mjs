@@ -28,8 +28,10 @@ const env = {
   RCLONE_CONFIG: path('rclone.conf'),
 };
 
+// Node.js gives its children a socket as stdin. Bash may then assume a remote login, and read the user's ~/.bashrc.
 function shell(script, input = '') {
-  return spawnSync('bash', ['-c', script], { cwd: directory, env, input, encoding: 'utf8', timeout: 120000 });
+  const options = { cwd: directory, env, input, encoding: 'utf8', timeout: 120000 };
+  return spawnSync('bash', ['--norc', '-c', script], options);
 }
 
 function must(script) {
