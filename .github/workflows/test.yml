@@ -47,7 +47,7 @@ jobs:
     name: ./test deferred and make seeds on Debian 12
     if: github.event_name == 'workflow_dispatch' # Otherwise they are left to the release check.
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 60
     container:
       image: debian:12
       options: --privileged --init

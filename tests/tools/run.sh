@@ -265,23 +265,24 @@ grep -q "	[0-9.]*	Passed	use-reader$" build/test-logs/seconds.tsv || fail "the s
 # CI leaves out a deferred test. --beyond-ci runs that, the tests that CI lacks, and those that grow.
 cat >>more.cmake <<'END'
 fl_test(use-later DEFERRED COMMAND sh note later)
+fl_test(use-tools CI DEFERRED COMMAND sh note tools)
 if(is_long)
     fl_test(use-long COMMAND sh note long)
 endif()
 END
 ends_with "4 passed, 0 failed" 0 .ci/run unit --only use-
 ran_not later
-ends_with "1 passed, 0 failed" 0 tools/test deferred
+ends_with "2 passed, 0 failed" 0 tools/test deferred
 rm notes
-ends_with "3 passed, 0 failed" 0 env FL_TEST_LONG=1 tools/test plain --beyond-ci
-for line in later long reader; do ran $line; done
+ends_with "4 passed, 0 failed" 0 env FL_TEST_LONG=1 tools/test plain --beyond-ci
+for line in later tools long reader; do ran $line; done
 echo 'fl_test(sized COMMAND sh note tests/unit/joiner.py)' >>CMakeLists.txt
 [ "$(FL_TEST_LONG=1 tools/test asan --beyond-ci --list)" = "sized (asan)" ] || fail "it does not find what grows with a sanitizer"
 sed -i '$d' CMakeLists.txt
 
 # No part runs while a test is in no part, in two, or in one that would not find it.
 for test in 'add_test(NAME odd COMMAND true)' 'fl_test(odd PART nothing COMMAND true)' 'fl_test(odd PART asan COMMAND true)' \
-    'fl_test(odd LABELS part-lint COMMAND true)' 'fl_test(odd CI DEFERRED COMMAND true)'; do
+    'fl_test(odd LABELS part-lint COMMAND true)' 'fl_test(odd DEFERRED LABELS part-lint COMMAND true)'; do
     echo "$test" >more.cmake
     ends_with "0 passed, 1 failed" 1 .ci/run lint
     says "the test odd "

@@ -20,6 +20,9 @@ set(never_blocking_tests coordination daemon hung_disk replica)
 set(simulating_tests core_repair node node_change node_clocks node_compare node_hold node_level node_repair node_restart node_resume
     node_on_disk node_quarantine node_reclaim node_retention node_sick_member node_slow node_snapshot node_snapshot_repair node_space
     pipelined_reads playground playground_memory scarcity)
+# These are slow with the address sanitizer, so CI runs them only without it. Other tests and the fuzzers run their modules with it.
+set(asan_deferred_tests cli_tls function_restore group_disk group_link group_members groups scan script snapshot_write tls_handshakes
+    tls_peers wal_damage wal_end wal_reuse wal_space work)
 # These start the program.
 set(program_tests cli_accept cli_cluster cli_peer_join cli_tls different_states)
 set(sqlite_tests queue_example sqlite_example)
@@ -27,7 +30,7 @@ set(sqlite_tests queue_example sqlite_example)
 pkg_check_modules(cmocka QUIET IMPORTED_TARGET cmocka)
 file(GLOB support_sources CONFIGURE_DEPENDS tests/support/*.c)
 file(GLOB test_sources CONFIGURE_DEPENDS tests/unit/*/*_test.c)
-foreach(name IN LISTS slow_tests long_tests waiting_tests threaded_tests simulating_tests program_tests sqlite_tests)
+foreach(name IN LISTS slow_tests long_tests waiting_tests threaded_tests simulating_tests asan_deferred_tests program_tests sqlite_tests)
     if(NOT test_sources MATCHES "/${name}_test\\.c")
         message(FATAL_ERROR "tests/unit/tests.cmake names ${name}, but there is no ${name}_test.c")
     endif()
@@ -77,6 +80,9 @@ function(fl_unit_program test source folder group)
     target_link_options(${test} PRIVATE ${test_linker})
     # What is tested is optimized, as the preset says; the tests themselves are compiled in half the time.
     target_compile_options(${test} PRIVATE -O0)
+    if(variant STREQUAL asan) # The same checks, as calls, are less code to compile.
+        target_compile_options(${test} PRIVATE $<$<C_COMPILER_ID:GNU>:--param=asan-instrumentation-with-call-threshold=0>)
+    endif()
     if(NOT TARGET unit-${group})
         add_custom_target(unit-${group})
         add_dependencies(unit-tests unit-${group})
@@ -114,6 +120,9 @@ foreach(source ${test_sources})
     # CI runs the slow simulations only without a sanitizer. tests/lives gives the address sanitizer 200 seeds instead.
     if(variant STREQUAL asan AND (name IN_LIST simulating_tests OR name MATCHES "^sim_"))
         list(APPEND options DEFERRED ENVIRONMENT ASAN_OPTIONS=${asan_options}:detect_stack_use_after_return=0)
+        set(group deferred)
+    elseif(variant STREQUAL asan AND name IN_LIST asan_deferred_tests)
+        list(APPEND options DEFERRED)
         set(group deferred)
     endif()
 

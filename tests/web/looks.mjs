@@ -1,5 +1,6 @@
 // How the page is, whatever it shows: accessible (axe-core) at three widths in one of the themes by turns, without a
-// request to anywhere else, within its policy, at rest when nothing happens, and small. FL_TEST_LONG=1: in both themes.
+// request to anywhere else, within its policy, at rest when nothing happens, and small.
+// Each state of the page has one size and theme, and each lesson one language; with FL_TEST_LONG=1, each has all.
 //
 //   node looks.mjs BINARY [--port 23100]
 //
@@ -22,6 +23,10 @@ const SIZES = [[360, 780], [1024, 768], [1920, 1080]];
 const THEMES = ['light', 'dark'];
 const BYTES_MAX = 300 * 1024;
 const REST_MS = 2000;
+const IS_LONG = process.env.FL_TEST_LONG === '1';
+
+// The items for variant number `k` of `count`.
+const shareOf = (items, k, count) => items.filter((_, index) => IS_LONG || index % count === k);
 
 const server = await learn(binary, port);
 const browser = await launch();
@@ -62,13 +67,13 @@ const LOOKS = {
 };
 
 for (const [k, [width, height]] of SIZES.entries())
-  for (const theme of process.env.FL_TEST_LONG === '1' ? THEMES : [THEMES[k % THEMES.length]])
+  for (const theme of IS_LONG ? THEMES : [THEMES[k % THEMES.length]])
     await check(
       `axe-core finds nothing at ${width} pixels, ${theme}, and nothing is wider than the window`,
       async () => {
         const tab = await openTab(browser, { width, height, theme });
         const found = [];
-        for (const [name, look] of Object.entries(LOOKS)) {
+        for (const [name, look] of shareOf(Object.entries(LOOKS), k, SIZES.length)) {
           await look(tab);
           await shoot(tab, `${name}-${width}-${theme}`);
           found.push(...(await violations(tab)).map((line) => `${name}: ${line}`));
@@ -193,7 +198,7 @@ async function mustBeReadable(tab, when) {
 for (const [width, height, language] of [[375, 667, 'en'], [375, 667, 'zh'], [740, 360, 'en']])
   await check(`a lesson's text has half of ${width} x ${height}, beside the whole picture (${language})`, async () => {
     const tab = await openPhone(width, height, language);
-    for (const { id } of width < height ? LESSONS : LESSONS.slice(0, 1)) {
+    for (const { id } of width < height ? shareOf(LESSONS, language === 'en' ? 0 : 1, 2) : LESSONS.slice(0, 1)) {
       await openPlayground(tab, server.site, id);
       await tab.waitForSelector('.lesson-nav');
       await mustBeReadable(tab, `${id}, on opening`);

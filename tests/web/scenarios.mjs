@@ -1,4 +1,5 @@
 // What is told in the playground, in a browser: every scenario plays to its end, every lesson opens, and its links act.
+// That needs FL_TEST_LONG=1. Otherwise, one of each kind runs; stories.mjs and content_test.mjs cover them all.
 //
 //   node scenarios.mjs BINARY [--port 23400]
 import assert from 'node:assert/strict';
@@ -16,8 +17,14 @@ const LINES_MAX = 300;
 
 const root = new URL('../../', import.meta.url);
 const read = (path) => readFileSync(new URL(path, root), 'utf8');
-const scenarios = JSON.parse(read('web/scenarios/index.json'));
-const lessons = JSON.parse(read('docs/learn/index.json'));
+
+function listed(path, field, samples) {
+  const all = JSON.parse(read(path));
+  return process.env.FL_TEST_LONG === '1' ? all : samples.map((name) => all.find((one) => one[field] === name));
+}
+
+const scenarios = listed('web/scenarios/index.json', 'file', ['figure-8.txt', 'forgotten-vote.txt']);
+const lessons = listed('docs/learn/index.json', 'id', ['log-replication']);
 
 const server = await learn(binary, port);
 const browser = await launch({ networkEnabled: false });

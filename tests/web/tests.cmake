@@ -2,16 +2,22 @@
 fl_npm_fixture(tests/web)
 
 function(fl_browser_test name)
+    string(REGEX MATCH "^[^ ]+" script ${name})
     if(NOT is_long) # New nodes fill their log files with zeros.
         list(APPEND ARGN ENVIRONMENT FAIRLEAD_SEGMENT_SIZE=4MiB)
     endif()
-    fl_test(web/${name} ${ARGN} COUNTS LABELS web NEEDS build/program npm/tests/web
-            COMMAND sh tests/web/run.sh tests/web/${name}.mjs $<TARGET_FILE:fairlead>)
+    fl_test(web/${name} ${ARGN} COUNTS LABELS web LOCKS web/${script} NEEDS build/program npm/tests/web
+            COMMAND sh tests/web/run.sh tests/web/${script}.mjs $<TARGET_FILE:fairlead>)
 endfunction()
 
 foreach(name looks playground practice scenarios stories own_logs)
     fl_browser_test(${name} SLOW COST 45) # They start when most tests with real processes have ended.
 endforeach()
+if(NOT is_long)
+    foreach(name looks scenarios)
+        fl_browser_test("${name} in full" DEFERRED COST 45 ENVIRONMENT FL_TEST_LONG=1)
+    endforeach()
+endif()
 fl_browser_test(live SLOW WAITS)
 fl_browser_test(first_visit WAITS)
 

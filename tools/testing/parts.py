@@ -21,7 +21,7 @@ PARTS = {
     "proof": Part("the proofs, and the check of the core against the model"),
     "cluster": Part("real processes under faults, and their operation"),
     "clients": Part("Redis' clients and data, Python and the web page"),
-    "packages": Part("what is installed, programs of earlier releases, and Debian 13"),
+    "packages": Part("what is installed, and programs of earlier releases"),
     "asan": Part("the address sanitizer on the library's unit tests", "asan"),
     "asan-server": Part("the address sanitizer on the other unit tests, 200 seeds and real clusters", "asan"),
     "tsan": Part("the thread sanitizer", "tsan"),
@@ -43,9 +43,9 @@ def find_problems(tests: list[Test]) -> list[str]:
     for test in tests:
         names = sorted(label.removeprefix(LABEL) for label in test.labels if label.startswith(LABEL))
         if DEFERRED in test.labels:
-            if names or "ci" in test.labels or not test.labels & {"plain", "asan"}:
-                problems.append(f"the test {test.name} is deferred, so it must be in the suite plain or asan, "
-                                "and have neither a part nor the option CI")
+            if names or not test.labels & {"plain", "asan"}:
+                problems.append(f"the test {test.name} is deferred, so it must be in the variant plain or asan, "
+                                "and have no part")
         elif len(names) != 1 or names[0] not in PARTS:
             problems.append(f"the test {test.name} must be in exactly one of the parts in tools/testing/parts.py, "
                             f"but is in {' and '.join(names) or 'none'}")
