@@ -203,6 +203,14 @@ bool fl__seed_is_whole(const struct fl_sim_options *options)
     return is_servers || options->mode == FL_SIM_RELEASES || options->machine;
 }
 
+static bool has_releases(const struct fl_sim_options *options)
+{
+    const uint64_t seed = options->seed;
+    if (options->machine || options->lasting_faults || fl__seed_has_groups(options))
+        return false;
+    return options->mode == FL_SIM_RELEASES || (options->mode == FL_SIM_ANY && seed % 100 == 60);
+}
+
 uint32_t fl_sim_names(const struct fl_sim_options *options, char names[16][16])
 {
     fl_require_arguments(options, names);
@@ -210,6 +218,8 @@ uint32_t fl_sim_names(const struct fl_sim_options *options, char names[16][16])
     struct fl__life_plan whole;
     if (fl__seed_is_whole(options)) {
         fl__plan_draw_life(&whole, options->seed, options->without);
+        if (has_releases(options))
+            fl__plan_add_releases(&whole);
         for (uint32_t n = 0; n < whole.count; n++)
             snprintf(names[n], sizeof names[n], "n%u", (unsigned)n + 1);
         return whole.count;
@@ -242,14 +252,6 @@ bool fl__seed_has_groups(const struct fl_sim_options *options)
         return false;
     return options->lasting_faults ? fl__mix64(options->seed) % 3 == 0
                                    : fl__group_process_is_drawn(options->seed);
-}
-
-static bool has_releases(const struct fl_sim_options *options)
-{
-    const uint64_t seed = options->seed;
-    if (options->machine || options->lasting_faults || fl__seed_has_groups(options))
-        return false;
-    return options->mode == FL_SIM_RELEASES || (options->mode == FL_SIM_ANY && seed % 100 == 60);
 }
 
 /* Replicas run no groups. They have few of the other seeds of state machines. */

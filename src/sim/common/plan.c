@@ -396,6 +396,8 @@ void fl__plan_add_releases(struct fl__life_plan *plan)
         fl__plan_draw_life(plan, plan->seed, UINT32_MAX);
     plan->is_calm = is_calm;
     plan->has_releases = true;
+    plan->count = plan->count > 3 && fl__chance_is(&dice, 600) ? 3 : plan->count;
+    plan->victim %= plan->count;
     plan->heartbeat_us = 200 * FL__MILLISECOND;
     plan->election_timeout_us = 5 * plan->heartbeat_us;
     plan->think_us = fl__chance_octave(&dice, 50, 400) * FL__MILLISECOND;

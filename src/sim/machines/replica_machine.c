@@ -280,8 +280,7 @@ static void look_after(struct process *process)
     const struct fl_node *node = process->dispatcher.node;
     if (!node || !process->state.member->node)
         return;
-    if (process->state.build)
-        fl__releases_check(&process->state);
+    fl__releases_check(&process->state);
     const struct fl__machine_report *report = &node->machine_report;
     const bool has_stopped = node->fatal.is_ruined && node->fatal.halt.index != 0;
     const char *alarm =
@@ -416,8 +415,7 @@ static void on_done(void *context, int outcome, const void *result, size_t size)
     struct run *run = process->run;
     struct fl_sim_life *life = run->history.life;
     fl_assert(!process->is_locked);
-    if (process->state.build && process->state.member->node)
-        fl__releases_check(&process->state);
+    fl__releases_check(&process->state);
     const bool is_cut_off = fl__coordination_end_call(&process->state, call, outcome);
     fl__replica_call_end(&process->state, call, outcome, (struct fl_io_buffer){result, size});
     if (outcome == FL_OK && !call->is_read && call->is_of_peace)
@@ -528,8 +526,10 @@ static void on_batch(void *state, struct fl_batch *batch)
 
 static void on_event(void *state, const struct fl_node_event *event)
 {
-    const struct process *process = state;
+    struct process *process = state;
     const struct fl_node *node = process->dispatcher.node;
+    if (event->kind == FL_NODE_DIVERGED)
+        fl__releases_check(&process->state);
     if (event->kind == FL_NODE_DAMAGED && process->run->plan.crawl_until > 0 && node &&
         node->applier.stuck[0] && node->fatal.halt.index == 0)
         fl__replica_state_fail(&process->state, "stuck", node->applier.stuck);

@@ -14,7 +14,7 @@
 
 #define POLL_US (10 * FL__MILLISECOND)
 #define STOP_US (5 * FL__SECOND)
-#define PATIENCE_US (3 * FL__SECOND)
+#define PATIENCE_US (2 * FL__SECOND)
 #define STUCK_US (180 * FL__SECOND)
 #define RESCUES_MAX 4
 #define CHECKPOINT "data/" FL__CHECKPOINT_NAME
@@ -120,6 +120,7 @@ void fl__releases_open(const struct fl__replica_state *state)
     char path[FL__PATH_MAX];
     size_t size;
     host->was_judged = fl__release_record_find(&node->release.record, host->dispatcher->build.id) != NULL;
+    host->opened = node->release.record.opened;
     host->has_evidence = false;
     if (is_hurt(state->member) || state->build->cannot_load ||
         (host->damaged != 0 && host->damaged == hash_checkpoint(state->member->disk, &size)))
@@ -145,6 +146,8 @@ static void note_unnoticed(struct fl__replica_history *history, uint32_t logic)
 
 void fl__releases_check(struct fl__replica_state *state)
 {
+    if (!state->build || !state->member->node)
+        return;
     struct fl__replica_history *history = state->history;
     struct fl__replica_releases *releases = &history->releases;
     struct fl__deployment *host = host_of(state);
@@ -157,7 +160,7 @@ void fl__releases_check(struct fl__replica_state *state)
         state->member->node->fatal.crashes->is_stale = false; /* As in replica/threads.c. */
     host->has_stood_by |= release->mode == FL__RELEASE_STANDS_BY;
     if (!history->programs.is_spoiled &&
-        ((is_changed && is_current && build->name[1] == releases->serving->name[1]) ||
+        ((is_changed && host->opened == releases->opened && build->name[1] == releases->serving->name[1]) ||
          strcmp(verdict, "differs") == 0))
         fl__replica_state_fail(state, "verdict", "a build fails a trial on writes of its own logic");
     if (!history->programs.is_spoiled && build->is_compatible && (is_changed || host->has_stood_by))
@@ -334,10 +337,9 @@ void fl__releases_act(struct fl__replica_history *history)
     releases->uncut_at = now;
     const bool must_pass = life->plan.is_calm && !history->programs.is_spoiled &&
                            !releases->builds[releases->build_count - 1].cannot_load;
-    const bool may_step =
-        now >= releases->stepped_at + (all_pass    ? releases->pause_us
-                                       : must_pass ? 2 * STUCK_US
-                                                   : PATIENCE_US + (has_faults ? 0 : STOP_US));
+    const fl_time_us patience_us = (1 + 4 * (fl_time_us)releases->rescue_count) * PATIENCE_US;
+    const bool may_step = all_pass ? now >= releases->stepped_at + (has_faults ? releases->pause_us : 0)
+                                   : !must_pass && now >= releases->stepped_at + patience_us;
     if (cut)
         rescue(history, cut);
     else if (now > releases->stepped_at + STUCK_US && !all_serve)

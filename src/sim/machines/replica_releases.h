@@ -38,6 +38,7 @@ struct fl__deployment {
     bool has_evidence;  /* The history on its disk shows that the running build has another logic. */
     bool was_judged;    /* The configuration on its disk lists that build. */
     bool has_stood_by;
+    fl_index opened; /* The entry that has begun the release on its disk. */
 };
 
 struct fl__replica_releases {
@@ -62,7 +63,7 @@ void fl__releases_fill_options(const struct fl__replica_state *state, struct fl_
                                struct fl_node_options *options);
 void fl__releases_open(const struct fl__replica_state *state);
 void fl__releases_note_applied(const struct fl__replica_state *state, fl_index index);
-/* After each turn of an actor, and before a call ends. */
+/* Before any rule looks at the process, also in a run without releases. */
 void fl__releases_check(struct fl__replica_state *state);
 void fl__releases_stop(const struct fl__replica_state *state);
 /* A backup is restored, with one build on all members. */

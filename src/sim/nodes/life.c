@@ -372,7 +372,7 @@ static void come_to_verdict(struct fl_sim_life *life)
     make_peace(life);
     bool is_settled = settle(life);
     if (is_settled) {
-        while (!life->result->failed && !life->options->lasting_faults &&
+        while (!life->result->failed && !life->options->lasting_faults && !life->plan.has_releases &&
                !fl__preferred_leader_has_returned(life))
             fl__life_run(life, fl__life_now(life) + life->plan.election_timeout_us, UINT64_MAX);
         come_to_rest(life);
