@@ -520,7 +520,8 @@ static void read_status(struct fl__dispatcher *dispatcher)
     struct fl_node_status status;
     fl_node_status(node, &status);
     const bool is_removed = is_refused_as_removed(&status) || fl__leaving_is_over(node);
-    const bool takes_calls = fl__reads_is_ready(node) && fl__node_may(node, FL__TAKE_REQUESTS);
+    const bool takes_calls =
+        fl__reads_is_ready(node) && fl__node_may(node, FL__TAKE_REQUESTS) && !node->release.is_stopping;
     fl__dispatcher_lock(dispatcher);
     dispatcher->self = status.id;
     outbox->nonce = status.boot;

@@ -296,10 +296,11 @@ static void serve(struct fl_replica *replica, struct fl_node *node)
     set_phase(replica, FL__REPLICA_OPEN);
     fl__reopen_run_node(replica);
     record_last_results(replica);
-    replica->dispatcher.node = NULL; /* No further call is sent. */
+    replica->dispatcher.has_notice = true; /* Its next turn sends no further call. */
     for (const fl_time_us until = fl__replica_now() + FL__RELEASE_STOP_US;
          !fl__release_stop(node) && fl__replica_now() < until;)
         fl__reopen_pause(replica->io, 1000);
+    replica->dispatcher.node = NULL;
     fl_node_close(node, on_closed, &is_closed);
     run_until(replica->io, &is_closed, true);
     turn_within(replica, 0);

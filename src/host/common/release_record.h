@@ -11,6 +11,7 @@ struct fl__cursor;
 
 #define FL__BUILDS_MAX 16
 #define FL__BUILD_LABEL_SIZE 64
+#define FL__RELEASE_LOST UINT64_MAX /* As `next`: a recovery lacked the base, so no build can run the log. */
 
 struct fl__admission {
     uint64_t build; /* A hash of the release's name in the high half, and of the code in the low half. */

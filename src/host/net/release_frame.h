@@ -11,7 +11,8 @@ enum fl__release_flag {
     FL__REPORT_HAS_STATE = 4,   /* It has the state of `saved`, or a later one. */
     FL__REPORT_CANNOT_LOAD = 8, /* Its load() has refused that state. */
     FL__REPORT_SETTLED = 16,    /* It will run and save no further write of the closed release. */
-    FL__REPORT_ACCEPTS = 32,    /* An operator has accepted a cut. */
+    FL__REPORT_PASSED = 32,     /* Its trial has passed. */
+    FL__REPORT_RUNS = 64,
 };
 
 /* It has no padding, so that memcmp() finds a change. */
@@ -21,9 +22,10 @@ struct fl__release_report {
     fl_index record;                 /* The `index` of the record that it follows. */
     struct fl__snapshot_id snapshot; /* Its newest one that is of use; index 0: none. */
     /* Only on a standby: */
-    fl_index saved;   /* The entry of that snapshot, or of a newer checkpoint. */
-    fl_index covered; /* The log has no write after that snapshot up to here; 0: not known yet. */
-    fl_index reached; /* It has never applied a later entry. */
+    fl_index saved;    /* The entry of that snapshot, or of a newer checkpoint. */
+    fl_index covered;  /* The log has no write after that snapshot up to here; 0: not known yet. */
+    fl_index reached;  /* It has never applied a later entry. */
+    fl_index accepted; /* An operator has accepted a cut at this write; 0: none has. */
     char label[FL__BUILD_LABEL_SIZE];
 };
 

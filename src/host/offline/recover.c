@@ -107,7 +107,8 @@ static void check_release(struct fl__release_record *record, const struct fl__wa
 {
     if (fl__release_record_voids(record, found->snapshots[0].index) &&
         fl__release_record_voids(record, found->snapshots[1].index))
-        *record = (struct fl__release_record){.index = UINT64_MAX, .closed = UINT64_MAX, .count = 1};
+        *record = (struct fl__release_record){
+            .index = UINT64_MAX, .closed = UINT64_MAX, .next = FL__RELEASE_LOST, .count = 1};
 }
 
 static int load_identity(struct recovering *recovering)

@@ -128,8 +128,10 @@ static void maybe_yield(struct fl__handover *handover, struct fl_node *node, boo
     const bool checks_space = is_due || node->transport.state.is_full || handover->yields;
     bool yields = checks_space && is_full_alone(handover, node);
     node->health.cannot_read_log = fl__sender_is_stuck(node) || fl__repair_is_stuck(node);
-    if (node->fatal.halt.index != 0 || node->release.mode == FL__RELEASE_STANDS_BY)
-        yields = node->release.record.closed == 0 && fl__fatal_has_better_leader(node);
+    if (node->fatal.halt.index != 0)
+        yields = fl__fatal_has_better_leader(node);
+    else if (node->release.mode == FL__RELEASE_STANDS_BY && !node->health.cannot_read_log)
+        yields |= node->release.record.closed == 0 && fl__fatal_has_better_leader(node);
     else if (!fl__node_may(node, FL__CAMPAIGN))
         yields = handover->yields || fl__health_reach(node) > 1;
     if (yields == handover->yields)

@@ -16,7 +16,10 @@ static enum fl__awaited find_awaited(const struct fl_node *node, struct fl__rele
     if (release->tasks->own.flags & FL__REPORT_CANNOT_LOAD)
         return FL__AWAITS_LOAD;
     if (release->record.closed == 0)
-        return release->write_limit == UINT64_MAX ? FL__AWAITS_STATE : FL__AWAITS_MAJORITY;
+        return release->write_limit == UINT64_MAX ||
+                       fl__reports_have_majority(node, release->tasks->build.id, FL__REPORT_RUNS, 0)
+                   ? FL__AWAITS_STATE
+                   : FL__AWAITS_MAJORITY;
     *census = fl__switch_take_census(node);
     const bool is_stuck = census->covered != 0 && census->is_settled && !census->is_complete;
     return is_stuck && !census->is_accepted && node->status.has_leader ? FL__AWAITS_OPERATOR
@@ -26,14 +29,17 @@ static enum fl__awaited find_awaited(const struct fl_node *node, struct fl__rele
 static void describe_cut(struct fl_node *node, const struct fl__release_census *census)
 {
     struct fl__machine_report *out = &node->machine_report;
+    char remedy[240] = "This member has missed a switch, so recover another one, or restore a backup";
     out->cut_at = census->covered + 1;
+    if (node->release.record.next != FL__RELEASE_LOST)
+        (void)snprintf(remedy, sizeof remedy, "Start %s%sone member once with the previous build (%s)",
+                       census->away ? census->away : "",
+                       census->away ? "; if that is not enough, start " : "", node->release.record.label);
     (void)snprintf(
         out->awaits, sizeof out->awaits,
-        "No checkpoint has the writes from entry %" PRIu64 " on, which callers may have seen. Start "
-        "%s%s%sone member once with the previous build (%s). Or let the new build run them again, "
-        "which can change acknowledged data: fairlead skip %" PRIu64 " --accept",
-        out->cut_at, census->away ? census->away : "", census->away ? "; if that is not enough" : "",
-        census->away ? ", start " : "", node->release.record.label, out->cut_at);
+        "No checkpoint has the writes from entry %" PRIu64 " on, which callers may have seen. %s. Or let the "
+        "new build run them again, which can change acknowledged data: fairlead skip %" PRIu64 " --accept",
+        out->cut_at, remedy, out->cut_at);
 }
 
 static const char *find_cause(const struct fl_node *node)

@@ -53,6 +53,10 @@ struct fl__stamp fl__checkpoint_open(struct fl_node *node)
 {
     const struct fl__snapshot_id newest = fl__snapshot_files_newest(node);
     char path[FL__PATH_MAX];
+    struct fl_io_op op = {0};
+    fl__checkpoint_path(node->directory, true, path);
+    node->io->vtable->unlink(node->io, &op, path);
+    (void)node->io->vtable->wait(node->io, &op);
     fl__checkpoint_path(node->directory, false, path);
     struct fl__stamp stamp = fl__stamp_read(node->io, path);
     if (stamp.id.index == 0)

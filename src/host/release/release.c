@@ -31,11 +31,13 @@ static void adopt(struct fl_node *node, const struct fl__release_record *record)
         return;
     if (record->opened != release->record.opened) {
         tasks->trial = (struct fl__trial){0};
-        tasks->has_run = release->holds_offers = node->machine_report.is_cut_accepted = false;
+        tasks->has_run = release->holds_offers = false;
         tasks->checkpoints.saved = release->since = 0;
         if (release->written != 0 || node->applier.batch_count > 0 || node->fatal.halt.index != 0)
             fl__fatal_reload(node);
     }
+    if (record->closed != release->record.closed)
+        tasks->accepted = 0;
     release->record = *record;
     tasks->next_at = 0;
     fl__node_wake(node);
@@ -78,7 +80,7 @@ static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
         *limit = tasks->trial.step == FL__TRIAL_REPLAYS ? tasks->trial.reference.id.index : 0;
         return FL__RELEASE_ON_TRIAL;
     }
-    if (is_barred(node))
+    if (is_barred(node) || record->next == FL__RELEASE_LOST)
         return FL__RELEASE_STANDS_BY;
     if (listed) {
         *limit = listed->until == end || tasks->has_run ? listed->until : 0;
@@ -177,13 +179,18 @@ void fl__release_follow(struct fl_node *node)
 
 static void tell(struct fl_node *node)
 {
-    const struct fl__release_tasks *tasks = node->release.tasks;
+    struct fl__release_tasks *tasks = node->release.tasks;
+    if (node->machine_report.is_cut_accepted)
+        tasks->accepted = node->machine_report.cut_at;
+    node->machine_report.is_cut_accepted = false;
     struct fl__release_report report = {
         .build = tasks->build.id,
         .previous = tasks->trial.reference.build,
         .mode = node->release.mode,
         .flags = (is_barred(node) ? FL__REPORT_CHANGED : 0u) | (tasks->asks ? FL__REPORT_ASKS : 0u) |
-                 (node->machine_report.is_cut_accepted ? FL__REPORT_ACCEPTS : 0u),
+                 (tasks->trial.verdict == FL__VERDICT_PASSED ? FL__REPORT_PASSED : 0u) |
+                 (node->release.mode == FL__RELEASE_RUNS ? FL__REPORT_RUNS : 0u),
+        .accepted = tasks->accepted,
         .record = node->release.record.index};
     memcpy(report.label, tasks->build.label, sizeof report.label);
     fl__standby_fill_report(node, &report);

@@ -4,9 +4,11 @@
  *
  *   R1  A member answers calls and saves its state only with an admitted build. The leader admits a build
  *       that has passed its trial (trial.h), or that has no verdict in the first or a named release.
- *   R2  A build that fails its trial on any member is barred. Its members stand by (standby.h).
+ *   R2  A build that fails its trial on any member is barred, unless a majority runs it. Its members
+ *       stand by (standby.h).
  *   R3  If a majority of the voters stands by with one build, the leader closes the release. It then appends
  *       no command. The old builds run up to that entry, and save a checkpoint (checkpoint.h).
+ *       If a majority gives that build up, the release goes on.
  *   R4  The next release opens with a snapshot that a majority has: its base. The base has each write that a
  *       caller may have seen, unless an operator accepts less. All other earlier states are void.
  *

@@ -59,3 +59,14 @@ const struct fl__release_report *fl__reports_of(const struct fl_node *node, uint
                                                                      : NULL;
     return report && report->record == node->release.record.index ? report : NULL;
 }
+
+bool fl__reports_have_majority(const struct fl_node *node, uint64_t build, uint64_t with, uint64_t without)
+{
+    uint64_t counts[FL_MEMBERS_MAX] = {0};
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const struct fl__release_report *report = fl__reports_of(node, k);
+        counts[k] = report && fl__release_record_joins(&node->release.record, report->build, build) &&
+                    (report->flags & (with | without)) == with;
+    }
+    return fl__roster_agree(&node->roster, counts) > 0;
+}

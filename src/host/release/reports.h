@@ -15,5 +15,7 @@ FL_MUST_USE int fl__reports_hear(struct fl_node *node, struct fl__slot *slot, co
 struct fl__slot *fl__reports_slot(const struct fl_node *node, uint32_t place);
 /* That member's report; NULL: it has sent none on this connection that follows this node's record. */
 const struct fl__release_report *fl__reports_of(const struct fl_node *node, uint32_t place);
+/* Whether a majority of the voters has this build, with all flags of `with` and none of `without`. */
+bool fl__reports_have_majority(const struct fl_node *node, uint64_t build, uint64_t with, uint64_t without);
 
 #endif

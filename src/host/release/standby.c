@@ -38,6 +38,23 @@ bool fl__standby_lacks_base(const struct fl_node *node)
            (record->base != 0 || fl__wal_compacted(node->wal) != 0);
 }
 
+/* Its trial has failed, but a majority runs its build. So its checkpoint is not that majority's state. */
+static bool is_overruled(const struct fl_node *node)
+{
+    const struct fl__release_tasks *tasks = node->release.tasks;
+    return tasks->trial.verdict == FL__VERDICT_CHANGED &&
+           fl__reports_have_majority(node, tasks->build.id, FL__REPORT_RUNS, 0);
+}
+
+/* The log records no snapshot below its newest one. */
+static bool needs_new_snapshot(const struct fl_node *node)
+{
+    const fl_index newest = fl__snapshot_files_newest(node).index;
+    return fl__standby_lacks_base(node)
+               ? newest > node->release.record.base
+               : newest <= node->release.tasks->trial.reference.id.index && is_overruled(node);
+}
+
 /* Each attempt begins with another member, because one may have a damaged file. */
 static void maybe_fetch(struct fl_node *node, struct fl__release_tasks *tasks)
 {
@@ -63,9 +80,9 @@ static void maybe_fetch(struct fl_node *node, struct fl__release_tasks *tasks)
         tasks->fetch_at = node->now + node->options.heartbeat_us;
         node->release.is_fetching = true;
         fl__snapshot_receive_for_repair(node, source, best);
-    } else if (!best && lacks_base && newest > release->record.base && node->status.has_leader &&
-               node->now >= tasks->request_at) { /* The log records no snapshot below its newest one. */
-        tasks->request_at = node->now + REQUEST_EVERY_US;
+    } else if (!best && needs_new_snapshot(node) && node->status.has_leader &&
+               node->now >= tasks->request_at) {
+        tasks->request_at = node->now + fl__sync_time_stretch(node, REQUEST_EVERY_US);
         fl__snapshot_request_make(node);
     }
 }
@@ -98,6 +115,13 @@ void fl__standby_look(struct fl_node *node)
     maybe_fetch(node, tasks);
     if (!node->snapshots.must_load && !node->fatal.must_reload)
         maybe_reload(node, tasks);
+    if (node->release.loaded > tasks->trial.reference.id.index && is_overruled(node)) {
+        fl__say(
+            &node->log, FL_LOG_ERROR,
+            "has copied the state of the majority, which runs its build. The answers of its previous build may have differed: %s",
+            tasks->trial.detail);
+        tasks->trial = (struct fl__trial){0};
+    }
 }
 
 static bool is_settled(const struct fl_node *node)

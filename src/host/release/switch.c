@@ -8,48 +8,41 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TRIALS_US 10000000u /* A member whose trial hangs must not keep all others from serving. */
-
-/* Whether a majority of the voters has this build, with all flags of `with` and none of `without`. */
-static bool has_majority(const struct fl_node *node, uint64_t build, uint64_t with, uint64_t without)
-{
-    uint64_t counts[FL_MEMBERS_MAX] = {0};
-    for (uint32_t k = 0; k < node->roster.count; k++) {
-        const struct fl__release_report *report = fl__reports_of(node, k);
-        counts[k] = report && fl__release_record_joins(&node->release.record, report->build, build) &&
-                    (report->flags & (with | without)) == with;
-    }
-    return fl__roster_agree(&node->roster, counts) > 0;
-}
+/* A member whose trial hangs must not keep all others from serving. */
+#define PASSED_WAITS_US 10000000u
+#define UNTRIED_WAITS_US 300000000u
 
 /* ----------------------------------------------------------------------------------------------- verdicts */
 
 /* Another member's history may be longer, so its trial may find what this build has changed. */
-static bool awaits_trials(struct fl_node *node, uint64_t build)
+static bool awaits_trials(struct fl_node *node, const struct fl__release_report *asker)
 {
-    fl_time_us *until = &node->release.tasks->trials_until;
+    struct fl__release_tasks *tasks = node->release.tasks;
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *report = fl__reports_of(node, k);
         const struct fl__slot *slot = fl__reports_slot(node, k);
         /* A connection whose report has not come yet, unless the member is silent or has no build. */
         const bool is_new = !report && slot && node->now < slot->up_at + node->options.heartbeat_us;
-        const bool replays = report && report->build == build && report->flags == 0 &&
+        const bool replays = report && report->build == asker->build && !(report->flags & FL__REPORT_ASKS) &&
                              (report->mode == FL__RELEASE_ON_TRIAL || report->mode == FL__RELEASE_UNADMITTED);
-        if (!is_new && !replays)
+        const struct fl__peer_state *state = slot ? &slot->state : &node->transport.state;
+        if ((!is_new && !replays) || state->health.is_hung || state->awaits_repair)
             continue;
-        *until = *until != 0 ? *until : node->now + TRIALS_US;
-        return node->now < *until;
+        tasks->awaits_trials = true;
+        return node->now - tasks->awaits_since <
+               (asker->flags & FL__REPORT_PASSED ? PASSED_WAITS_US : UNTRIED_WAITS_US);
     }
     return false;
 }
 
-/* A build that was admitted still runs the writes up to this entry, because it may have answered them. */
+/* A build that was admitted still runs the writes up to this entry, because it may have answered them. If a
+ * majority runs it, the member's checkpoint is the exception, and that member copies the state. */
 static bool bar(struct fl_node *node, const struct fl__release_report *report,
                 struct fl__release_record *next)
 {
     const struct fl__admission *listed = fl__release_record_find(next, report->build);
-    (void)node;
-    if (!(report->flags & FL__REPORT_CHANGED) || (listed && listed->until != UINT64_MAX))
+    if (!(report->flags & FL__REPORT_CHANGED) || (listed && listed->until != UINT64_MAX) ||
+        fl__reports_have_majority(node, report->build, FL__REPORT_RUNS, 0))
         return false;
     if (next->count == 0) { /* The earlier build ran below the level. */
         fl__release_record_set(next, report->previous, UINT64_MAX);
@@ -63,7 +56,7 @@ static bool admit(struct fl_node *node, const struct fl__release_report *report,
                   struct fl__release_record *next)
 {
     if (!(report->flags & FL__REPORT_ASKS) || fl__release_record_find(next, report->build) ||
-        awaits_trials(node, report->build))
+        awaits_trials(node, report))
         return false;
     fl__release_record_set(next, report->build, next->closed != 0 ? next->closed : UINT64_MAX);
     if (next->closed == 0 && (next->count == 1 || report->build == node->release.tasks->build.id))
@@ -84,26 +77,32 @@ static bool relabel(struct fl_node *node, const struct fl__release_report *repor
 
 /* ----------------------------------------------------------------------------------------------- switches */
 
+static void set_end(struct fl__release_record *record, fl_index from, fl_index to)
+{
+    for (uint32_t k = 0; k < record->count; k++)
+        if (record->builds[k].until == from)
+            record->builds[k].until = to;
+}
+
 static bool close_release(struct fl_node *node, const struct fl__release_report *report,
                           struct fl__release_record *next)
 {
     const struct fl__admission *listed = fl__release_record_find(next, report->build);
     if (next->closed != 0 || !(report->flags & FL__REPORT_HAS_STATE) ||
         (listed && listed->until == UINT64_MAX) ||
-        !has_majority(node, report->build, FL__REPORT_HAS_STATE, FL__REPORT_ASKS) ||
-        (!listed && awaits_trials(node, report->build)))
+        !fl__reports_have_majority(node, report->build, FL__REPORT_HAS_STATE, FL__REPORT_ASKS) ||
+        (!listed && awaits_trials(node, report)))
         return false;
     next->closed = next->index;
     next->next = report->build;
-    for (uint32_t k = 0; k < next->count; k++)
-        if (next->builds[k].until == UINT64_MAX)
-            next->builds[k].until = next->closed;
+    set_end(next, UINT64_MAX, next->closed);
     return true;
 }
 
 struct fl__release_census fl__switch_take_census(const struct fl_node *node)
 {
     struct fl__release_census census = {.base = node->release.record.base, .is_settled = true};
+    fl_index accepted = UINT64_MAX;
     fl_index reached = node->roster.release.left; /* A member that has left may have applied this much. */
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *report = fl__reports_of(node, k);
@@ -121,38 +120,61 @@ struct fl__release_census fl__switch_take_census(const struct fl_node *node)
             census.covered = report->covered;
         reached = report->reached > reached ? report->reached : reached;
         census.is_settled &= (report->flags & FL__REPORT_SETTLED) != 0;
-        census.is_accepted |= (report->flags & FL__REPORT_ACCEPTS) != 0;
+        accepted = report->accepted != 0 && report->accepted < accepted ? report->accepted : accepted;
     }
+    census.is_accepted = census.covered + 1 >= accepted;
     census.is_complete = census.covered >= node->release.record.closed ||
                          (!census.away && census.is_settled && reached <= census.covered);
     return census;
 }
 
-/* The build of a majority comes first, as after a rollback. Then comes the one that the switch was for, and
- * then one that has run before. 0: this member's build cannot begin the next release. */
-static int rank(const struct fl_node *node, uint32_t place)
+static bool is_of_closed_release(const struct fl__release_record *record,
+                                 const struct fl__release_report *report)
 {
-    const struct fl__release_record *record = &node->release.record;
-    const struct fl__release_report *report = fl__reports_of(node, place);
-    if (!report || (report->flags & FL__REPORT_CANNOT_LOAD) || node->roster.kinds[place] == FL_LEARNER)
-        return 0;
     const struct fl__admission *listed = fl__release_record_find(record, report->build);
-    return has_majority(node, report->build, 0, FL__REPORT_CANNOT_LOAD) ? 3
-           : report->build == record->next                              ? 2
-                                           : listed && listed->until == record->closed;
+    return record->closed != 0 && listed && listed->until == record->closed &&
+           !(report->flags & FL__REPORT_CHANGED);
+}
+
+/* The build of a majority comes first, and then the one that the switch was for. 0: this member's build
+ * cannot begin the next release. */
+static int rank(const struct fl_node *node, const struct fl__release_report *report)
+{
+    if (!report || (report->flags & FL__REPORT_CANNOT_LOAD) ||
+        is_of_closed_release(&node->release.record, report))
+        return 0;
+    return fl__reports_have_majority(node, report->build, 0, FL__REPORT_CANNOT_LOAD)
+               ? 2
+               : report->build == node->release.record.next;
+}
+
+/* A majority was rolled back, or cannot load the last state. No new logic has run, so the release goes on. */
+static bool resume_release(struct fl_node *node, const struct fl__release_report *report,
+                           struct fl__release_record *next)
+{
+    uint64_t gives_up[FL_MEMBERS_MAX] = {0};
+    if (!is_of_closed_release(next, report))
+        return false;
+    for (uint32_t k = 0; k < node->roster.count; k++)
+        gives_up[k] = fl__reports_of(node, k) && rank(node, fl__reports_of(node, k)) == 0;
+    if (fl__roster_agree(&node->roster, gives_up) == 0)
+        return false;
+    set_end(next, next->closed, UINT64_MAX);
+    next->closed = next->next = 0;
+    return true;
 }
 
 static bool may_open(const struct fl_node *node, const struct fl__release_report *report, fl_index base)
 {
     uint64_t has_base[FL_MEMBERS_MAX] = {0};
-    int own = 0, best = 1;
+    const int own = rank(node, report);
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *other = fl__reports_of(node, k);
         has_base[k] = other && other->snapshot.index == base;
-        own = other == report ? rank(node, k) : own;
-        best = rank(node, k) > best ? rank(node, k) : best;
+        if (rank(node, other) > own)
+            return false;
     }
-    return own == best && report->snapshot.index == base && fl__roster_agree(&node->roster, has_base) > 0;
+    return own > 0 && report->snapshot.index == base && fl__roster_agree(&node->roster, has_base) > 0;
 }
 
 static bool open_release(struct fl_node *node, const struct fl__release_report *report,
@@ -167,7 +189,7 @@ static bool open_release(struct fl_node *node, const struct fl__release_report *
         return false;
     *next = (struct fl__release_record){.index = next->index, .opened = next->index, .base = census.base};
     for (uint32_t k = 0; k < old->count; k++)
-        if (old->builds[k].until != 0)
+        if (!fl__release_record_joins(old, old->builds[k].build, report->build))
             fl__release_record_set(next, old->builds[k].build, 0);
     fl__release_record_set(next, report->build, UINT64_MAX);
     memcpy(next->label, report->label, sizeof next->label);
@@ -178,8 +200,8 @@ static bool open_release(struct fl_node *node, const struct fl__release_report *
 static bool decide(struct fl_node *node, struct fl__release_record *next)
 {
     static bool (*const rules[])(struct fl_node *, const struct fl__release_report *,
-                                 struct fl__release_record *) = {bar, admit, close_release, open_release,
-                                                                 relabel};
+                                 struct fl__release_record *) = {
+        bar, admit, close_release, resume_release, open_release, relabel};
     for (size_t rule = 0; rule < sizeof rules / sizeof *rules; rule++)
         for (uint32_t k = 0; k < node->roster.count; k++) {
             const struct fl__release_report *report = fl__reports_of(node, k);
@@ -192,19 +214,20 @@ static bool decide(struct fl_node *node, struct fl__release_record *next)
 /* Below the level, only a lone member stands by. Its first decision raises the level. */
 void fl__switch_look(struct fl_node *node)
 {
+    struct fl__release_tasks *tasks = node->release.tasks;
+    if (!tasks->awaits_trials)
+        tasks->awaits_since = node->now;
+    tasks->awaits_trials = false;
     if (node->status.role != FL_LEADER || !node->status.leader_ready ||
         node->roster.index > node->status.commit ||
         node->roster.release.index != node->release.record.index ||
-        (node->roster.level < FL__LEVEL_RELEASES && node->release.mode != FL__RELEASE_STANDS_BY)) {
-        node->release.tasks->trials_until = 0;
+        (node->roster.level < FL__LEVEL_RELEASES && node->release.mode != FL__RELEASE_STANDS_BY))
         return;
-    }
     struct fl__release_record record = node->roster.release;
     record.index = node->status.last + 1;
     if (!decide(node, &record))
         return;
     struct fl__roster *next = fl__level_copy_roster(node);
     next->release = record;
-    if (fl__level_append(node, next, FL__LEVEL_RELEASES) == FL_OK) /* Otherwise the next turn tries again. */
-        node->release.tasks->trials_until = 0;
+    (void)!fl__level_append(node, next, FL__LEVEL_RELEASES); /* After a refusal, the next turn tries again. */
 }

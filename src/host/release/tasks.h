@@ -64,7 +64,7 @@ struct fl__release_tasks {
     /* release.c */
     bool has_run; /* This build has run writes of this release here. */
     bool asks;    /* For its admission. */
-    fl_index first_commit, stop_at;
+    fl_index first_commit, stop_at, accepted;
     fl_index steady_since; /* The value of `loaded` in the last full turn. */
     fl_time_us next_at;    /* While nothing changes, a running member looks again then. */
 
@@ -81,7 +81,8 @@ struct fl__release_tasks {
     } peers[FL__SLOTS_MAX]; /* In the order of the transport's slots. */
 
     /* switch.c and advice.c */
-    fl_time_us trials_until; /* As a leader, it waits no longer for further verdicts; 0: it does not wait. */
+    fl_time_us awaits_since; /* As a leader: since then it waits for the trials of further members. */
+    bool awaits_trials;
     enum fl__awaited logged;
 };
 

@@ -142,12 +142,6 @@ static void count(struct census *census, fl_index index, const char *name, const
         census->applied = name;
 }
 
-/* A standby will not apply the entry, but an earlier build may have. */
-static void count_standby(struct census *census, const char *name, bool may_have_applied)
-{
-    census->applied = may_have_applied ? name : census->applied;
-}
-
 static struct census take_census(struct fl_node *node, fl_index index, bool is_forced)
 {
     struct census census = {0};
@@ -158,12 +152,15 @@ static struct census take_census(struct fl_node *node, fl_index index, bool is_f
         const bool is_self = member->id == node->identity.incarnation, is_up = slot && slot->is_up;
         if (level != 0 && level < FL__LEVEL_SKIPS && (is_self || is_up || !is_forced))
             census.old = member->name;
-        if (is_self && node->release.mode == FL__RELEASE_STANDS_BY && node->fatal.halt.index == 0 &&
-            node->release.record.closed == 0)
-            count_standby(&census, member->name, fl__crashes_may_have_applied(node->fatal.crashes, index));
-        else if (is_up && slot->replica->standby.is_set && slot->state.halt.index == 0 &&
-                 node->release.record.closed == 0)
-            count_standby(&census, member->name, slot->replica->standby.reached >= index);
+        const struct fl__peer_state *state = is_up ? &slot->state : &node->transport.state;
+        const struct fl__peer_standby standby =
+            is_up ? slot->replica->standby
+                  : (struct fl__peer_standby){is_self && node->release.mode == FL__RELEASE_STANDS_BY,
+                                              fl__crashes_may_have_applied(node->fatal.crashes, index) ? index
+                                                                                                       : 0};
+        if (state->halt.index == 0 && node->release.record.closed == 0 &&
+            standby.is_set) /* It will not run it. */
+            census.applied = standby.reached >= index ? member->name : census.applied;
         else if (is_self)
             count(&census, index, member->name, &node->transport.state);
         else if (!is_up)

@@ -252,3 +252,49 @@ TEST(test_other_results_bar_a_build_even_without_a_checkpoint)
     assert_string_equal(look(0)->report.verdict, "changed");
     faulty_end();
 }
+
+TEST(test_a_rollback_resumes_a_closed_release_whose_state_cannot_be_saved)
+{
+    begin(1, true);
+    write_without_checkpoint();
+    restart(0, "b", 10);
+    AWAIT(look(0)->report.cut_at != 0);
+    faulty[0].troubles[FL__CALLBACK_SAVE] = TROUBLE_FAILS;
+    restart(0, "a", 1);
+    assert_int_equal(faulty_write(0), 4);
+    faulty_end();
+}
+
+TEST(test_a_canary_that_has_diverged_copies_the_state_after_its_rollback)
+{
+    begin(3, false);
+    faulty[2].application.version = 2; /* So that no comparison repairs it. */
+    restart(2, "b", 1);
+    assert_serves(2, 2, "passed");
+    faulty[2].step = 10;
+    assert_int_equal(faulty_write(0), 3);
+    assert_int_equal(faulty_read(2), 12);
+    restart(2, "a", 1);
+    for (int n = 2; n >= 0; n--)
+        assert_int_equal(faulty_read(n), 3);
+    assert_false(has_logged(0, "stands by"));
+    faulty_end();
+}
+
+TEST(test_a_build_that_has_failed_its_trial_stays_barred_after_a_switch)
+{
+    begin(3, false);
+    for (int n = 0; n < 3; n++) {
+        faulty[n].options.release = "v2";
+        restart(n, "a", 1);
+    }
+    assert_int_equal(faulty_write(0), 3);
+    for (int n = 0; n < 3; n++) {
+        assert_int_equal(faulty_read(n), 3);
+        restart(n, n == 0 ? "b" : "c", n == 0 ? 10 : 100);
+        AWAIT(n == 2 || status_of(n).is_standing_by);
+    }
+    assert_int_equal(faulty_write(1), 103);
+    AWAIT(strstr(look(0)->report.verdict_detail, "retired"));
+    faulty_end();
+}
