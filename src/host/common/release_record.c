@@ -76,9 +76,3 @@ bool fl__release_record_has_other_name(const struct fl__release_record *record, 
     }
     return has_other;
 }
-
-bool fl__release_record_joins(const struct fl__release_record *record, uint64_t one, uint64_t other)
-{
-    return one == other || (fl__build_name(one) != 0 && fl__build_name(one) == fl__build_name(other) &&
-                            fl__release_record_has_other_name(record, one));
-}

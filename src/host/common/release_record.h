@@ -41,8 +41,6 @@ void fl__release_record_set(struct fl__release_record *record, uint64_t build, f
 bool fl__release_record_takes(const struct fl__release_record *record, uint64_t build);
 /* Whether builds were admitted, and none of them has this build's name. */
 bool fl__release_record_has_other_name(const struct fl__release_record *record, uint64_t build);
-/* Whether two builds count together towards a switch: they are the same, or have the same new name. */
-bool fl__release_record_joins(const struct fl__release_record *record, uint64_t one, uint64_t other);
 
 static inline uint32_t fl__build_name(uint64_t build)
 {

@@ -17,7 +17,7 @@ static enum fl__awaited find_awaited(const struct fl_node *node, struct fl__rele
         return FL__AWAITS_LOAD;
     if (release->record.closed == 0)
         return release->write_limit == UINT64_MAX ||
-                       fl__reports_have_majority(node, release->tasks->build.id, FL__REPORT_RUNS, 0)
+                       fl__reports_have_majority(node, release->tasks->build.id, 0, FL__REPORT_CANNOT_LOAD)
                    ? FL__AWAITS_STATE
                    : FL__AWAITS_MAJORITY;
     *census = fl__switch_take_census(node);
@@ -32,14 +32,36 @@ static void describe_cut(struct fl_node *node, const struct fl__release_census *
     char remedy[240] = "This member has missed a switch, so recover another one, or restore a backup";
     out->cut_at = census->covered + 1;
     if (node->release.record.next != FL__RELEASE_LOST)
-        (void)snprintf(remedy, sizeof remedy, "Start %s%sone member once with the previous build (%s)",
+        (void)snprintf(remedy, sizeof remedy,
+                       "Start %s%sone member once with the previous build (%s), without any edit",
                        census->away ? census->away : "",
                        census->away ? "; if that is not enough, start " : "", node->release.record.label);
     (void)snprintf(
         out->awaits, sizeof out->awaits,
         "No checkpoint has the writes from entry %" PRIu64 " on, which callers may have seen. %s. Or let the "
-        "new build run them again, which can change acknowledged data: fairlead skip %" PRIu64 " --accept",
-        out->cut_at, remedy, out->cut_at);
+        "new build run them again, which can change acknowledged data%s: fairlead skip %" PRIu64 " --accept",
+        out->cut_at, remedy, node->options.admin ? "" : "; first restart with the option `admin`, for --node",
+        out->cut_at);
+}
+
+static void describe_rollout(struct fl_node *node)
+{
+    const struct fl__release_tasks *tasks = node->release.tasks;
+    char other[200] = "";
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const struct fl__release_report *report = fl__reports_of(node, k);
+        if (report && report->mode == FL__RELEASE_STANDS_BY && report->build != tasks->build.id)
+            (void)snprintf(other, sizeof other, "; %s stands by with another one (%s)",
+                           node->roster.members[k].name, report->label);
+    }
+    if (tasks->was_running)
+        (void)snprintf(node->machine_report.awaits, sizeof node->machine_report.awaits,
+                       "Restart it with the build that the cluster runs (%s)", node->release.record.label);
+    else
+        (void)snprintf(
+            node->machine_report.awaits, sizeof node->machine_report.awaits,
+            "It takes over the data, unchanged, once a majority of the voters has its build%s. Or restart it with the build that the cluster runs (%s)",
+            other, node->release.record.label);
 }
 
 static const char *find_cause(const struct fl_node *node)
@@ -51,7 +73,7 @@ static const char *find_cause(const struct fl_node *node)
     if (release->record.closed != 0 || release->write_limit == UINT64_MAX)
         return "the cluster switches to a new release";
     if (fl__release_record_find(&release->record, tasks->build.id))
-        return release->record.opened != 0 ? "a switch has retired its build, or it has failed a trial"
+        return release->record.opened != 0 ? "the cluster has switched to another build"
                                            : "its build has failed the trial on a member";
     return fl__release_record_has_other_name(&release->record, tasks->build.id)
                ? "its release has another name"
@@ -64,12 +86,10 @@ void fl__advice_look(struct fl_node *node)
     static const char *const remedies[] = {
         [FL__AWAITS_NOTHING] = "",
         [FL__AWAITS_ADMISSION] = "It serves once a leader has admitted its build",
-        [FL__AWAITS_MAJORITY] =
-            "It takes over the data, unchanged, once a majority of the voters has its build. "
-            "Or restart it with the build that the cluster runs",
+        [FL__AWAITS_MAJORITY] = "",
         [FL__AWAITS_LOAD] = "Its build cannot load the state, and its log says why. Correct the program, or "
                             "restart it with the previous build",
-        [FL__AWAITS_STATE] = "It waits until it and a majority of the voters have the last release's state",
+        [FL__AWAITS_STATE] = "The data stays as it is, and the members hand it over by themselves",
         [FL__AWAITS_OPERATOR] = ""};
     struct fl__release_tasks *tasks = node->release.tasks;
     struct fl__machine_report *out = &node->machine_report;
@@ -87,15 +107,22 @@ void fl__advice_look(struct fl_node *node)
     out->cut_at = 0;
     if (awaited == FL__AWAITS_OPERATOR)
         describe_cut(node, &census);
-    if (awaited != tasks->logged && node->release.mode == FL__RELEASE_STANDS_BY)
-        fl__say(&node->log,
-                awaited == FL__AWAITS_STATE      ? FL_LOG_INFO
-                : awaited == FL__AWAITS_MAJORITY ? FL_LOG_WARN
-                                                 : FL_LOG_ERROR,
-                "stands by with the build %s: %s. %s", tasks->build.label, out->verdict_detail, out->awaits);
-    else if (awaited == FL__AWAITS_NOTHING && tasks->logged > FL__AWAITS_ADMISSION)
-        fl__say(&node->log, FL_LOG_WARN, "has taken over the data, and serves with the build %s",
-                tasks->build.label);
+    else if (awaited == FL__AWAITS_MAJORITY)
+        describe_rollout(node);
+    const int level = awaited == FL__AWAITS_LOAD || awaited == FL__AWAITS_OPERATOR ? FL_LOG_ERROR
+                      : awaited == FL__AWAITS_STATE && tasks->has_stood_by         ? FL_LOG_INFO
+                                                                                   : FL_LOG_WARN;
+    if (awaited != tasks->logged && node->release.mode == FL__RELEASE_STANDS_BY) {
+        fl__say(&node->log, level, "stands by with the build %s: %s. %s", tasks->build.label,
+                out->verdict_detail, out->awaits);
+        tasks->has_stood_by = true;
+    } else if (node->release.mode == FL__RELEASE_RUNS) {
+        if (tasks->has_stood_by)
+            fl__say(&node->log, FL_LOG_WARN, "has taken over the data, and serves with the build %s",
+                    tasks->build.label);
+        tasks->has_stood_by = false;
+        tasks->was_running = true;
+    }
     tasks->logged = awaited;
 }
 
@@ -107,8 +134,6 @@ bool fl__advice_awaits_rollout(const struct fl_node *node)
     if (!tasks || tasks->logged != FL__AWAITS_MAJORITY || !(tasks->own.flags & FL__REPORT_HAS_STATE))
         return false;
     for (uint32_t k = 0; k < node->roster.count; k++)
-        may_have[k] =
-            !fl__reports_of(node, k) ||
-            fl__release_record_joins(&node->release.record, fl__reports_of(node, k)->build, tasks->build.id);
+        may_have[k] = !fl__reports_of(node, k) || fl__reports_of(node, k)->build == tasks->build.id;
     return node->status.has_leader && fl__roster_agree(&node->roster, may_have) == 0;
 }

@@ -72,8 +72,7 @@ static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
     const struct fl__admission *listed = fl__release_record_find(record, tasks->build.id);
     const fl_index end = record->closed != 0 ? record->closed : UINT64_MAX;
     const bool has_passed = tasks->trial.verdict == FL__VERDICT_PASSED || tasks->build.only_reports;
-    const bool is_trusted =
-        record->closed == 0 && (record->opened == 0 || fl__build_name(tasks->build.id) != 0);
+    const bool is_trusted = record->closed == 0 && record->opened == 0;
     tasks->asks = false;
     *limit = 0;
     if (tasks->trial.step != FL__TRIAL_OVER) {
@@ -291,8 +290,18 @@ bool fl__release_stop(struct fl_node *node)
         release->is_stopping = true;
         tasks->stop_at = node->applier.applied + node->applier.handed;
         tasks->next_at = tasks->checkpoints.pause_us = 0;
+        if (node->fatal.is_ruined && !node->machine_report.has_stopped &&
+            node->fatal.crashes->reached > release->checkpoint.id.index) {
+            tasks->stop_at =
+                node->fatal.crashes->reached; /* A replay gives the state before the failed entry. */
+            tasks->replays_to_stop = true;
+            fl__fatal_reload(node);
+        }
         fl__node_wake(node);
     }
+    if (tasks->replays_to_stop && !fl__node_is_stuck(node) &&
+        (!fl__node_is_sure(node) || node->applier.applied < tasks->stop_at))
+        return false;
     return node->applier.batch_count == 0 &&
            (!fl__checkpoint_is_owed(node) || tasks->checkpoints.pause_us != 0);
 }

@@ -3,7 +3,7 @@
  * The configuration lists builds, each with the last entry that it may run (common/release_record.h).
  *
  *   R1  A member answers calls and saves its state only with an admitted build. The leader admits a build
- *       that has passed its trial (trial.h), or that has no verdict in the first or a named release.
+ *       that has passed its trial (trial.h), or that has no verdict in the first release.
  *   R2  A build that fails its trial on any member is barred, unless a majority runs it. Its members
  *       stand by (standby.h).
  *   R3  If a majority of the voters stands by with one build, the leader closes the release. It then appends

@@ -65,8 +65,7 @@ bool fl__reports_have_majority(const struct fl_node *node, uint64_t build, uint6
     uint64_t counts[FL_MEMBERS_MAX] = {0};
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *report = fl__reports_of(node, k);
-        counts[k] = report && fl__release_record_joins(&node->release.record, report->build, build) &&
-                    (report->flags & (with | without)) == with;
+        counts[k] = report && report->build == build && (report->flags & (with | without)) == with;
     }
     return fl__roster_agree(&node->roster, counts) > 0;
 }

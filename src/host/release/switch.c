@@ -189,7 +189,7 @@ static bool open_release(struct fl_node *node, const struct fl__release_report *
         return false;
     *next = (struct fl__release_record){.index = next->index, .opened = next->index, .base = census.base};
     for (uint32_t k = 0; k < old->count; k++)
-        if (!fl__release_record_joins(old, old->builds[k].build, report->build))
+        if (old->builds[k].until != 0)
             fl__release_record_set(next, old->builds[k].build, 0);
     fl__release_record_set(next, report->build, UINT64_MAX);
     memcpy(next->label, report->label, sizeof next->label);

@@ -64,6 +64,7 @@ struct fl__release_tasks {
     /* release.c */
     bool has_run; /* This build has run writes of this release here. */
     bool asks;    /* For its admission. */
+    bool replays_to_stop;
     fl_index first_commit, stop_at, accepted;
     fl_index steady_since; /* The value of `loaded` in the last full turn. */
     fl_time_us next_at;    /* While nothing changes, a running member looks again then. */
@@ -84,6 +85,7 @@ struct fl__release_tasks {
     fl_time_us awaits_since; /* As a leader: since then it waits for the trials of further members. */
     bool awaits_trials;
     enum fl__awaited logged;
+    bool was_running, has_stood_by;
 };
 
 #endif

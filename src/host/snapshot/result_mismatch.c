@@ -33,7 +33,7 @@ static void stop(struct fl_node *node)
     report->has_stopped = true;
     fl__fatal_stop(node, report->differs, why,
                    "start a program that computes the earlier results. If the change is intended, run "
-                   "`fairlead skip` with this entry and --accept");
+                   "`fairlead skip` with this entry and --accept, which changes acknowledged data");
 }
 
 void fl__mismatch_stop(struct fl_node *node, const struct fl__difference *difference)

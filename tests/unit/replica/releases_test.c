@@ -140,7 +140,7 @@ TEST(test_another_name_switches_without_a_checksum_or_a_history)
     for (int n = 2; n >= 1; n--) {
         faulty[n].options.release = "v2";
         faulty[n].application.is_canonical = false;
-        restart(n, faulty[n].name, 10);
+        restart(n, NULL, 10);
         AWAIT(n == 1 || (status_of(n).is_standing_by && look(0)->status.peer_count == 3));
     }
     assert_int_equal(faulty_write(2), 12);
@@ -295,6 +295,18 @@ TEST(test_a_build_that_has_failed_its_trial_stays_barred_after_a_switch)
         AWAIT(n == 2 || status_of(n).is_standing_by);
     }
     assert_int_equal(faulty_write(1), 103);
-    AWAIT(strstr(look(0)->report.verdict_detail, "retired"));
+    AWAIT(strstr(look(0)->report.verdict_detail, "passed no trial"));
+    faulty_end();
+}
+
+TEST(test_a_stop_saves_the_writes_before_a_failed_entry)
+{
+    begin(1, false);
+    faulty[0].troubles[FL__CALLBACK_APPLY] = TROUBLE_FAILS;
+    faulty_submit(0);
+    AWAIT(look(0)->status.fatal != 0);
+    faulty[0].troubles[FL__CALLBACK_APPLY] = TROUBLE_NONE;
+    restart(0, "b", 10);
+    assert_int_equal(faulty_read(0), 12);
     faulty_end();
 }
