@@ -91,6 +91,8 @@ void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl
     *build = (struct fl__build){.id = (uint64_t)name << 32 | code,
                                 .has_checksum =
                                     dispatcher->application.checksum || dispatcher->application.is_canonical,
+                                .checksum_version = (uint64_t)dispatcher->application.checksum_format << 32 |
+                                                    dispatcher->application.version,
                                 .only_reports = options->trial_only_reports};
     const int size = snprintf(build->label, sizeof build->label, "%.50s", name ? options->release : "");
     for (char *at = build->label; *at; at++) /* The label goes into logs and terminals. */

@@ -11,6 +11,7 @@
 struct fl__build {
     uint64_t id; /* As in struct fl__admission; 0: the program names neither a release nor a build. */
     char label[FL__BUILD_LABEL_SIZE];
+    uint64_t checksum_version;
     bool has_checksum, only_reports;
 };
 
@@ -42,7 +43,7 @@ struct fl__release_state {
     fl_index blocked; /* The write that write_limit has held back last. */
     fl_index refused; /* The newest file that load() has refused, and not loaded since. */
     uint64_t results; /* For the stamp of the state that was saved last. */
-    struct fl__stamp checkpoint;
+    struct fl__stamp checkpoint, latest; /* The latter is of a checkpoint or a snapshot. */
 
     struct fl__release_record record; /* The newest one that is known to be committed. */
 };

@@ -7,7 +7,8 @@
     {                                                                                                        \
         &(r)->build, &(r)->previous, &(r)->mode, &(r)->flags, &(r)->snapshot.index, &(r)->snapshot.term,     \
             &(r)->snapshot.size, &(r)->snapshot.id[0], &(r)->snapshot.id[1], &(r)->saved, &(r)->covered,     \
-            &(r)->reached, &(r)->accepted                                                                    \
+            &(r)->reached, &(r)->accepted, &(r)->stamped, &(r)->checksum, &(r)->checksum_version,            \
+            &(r)->since                                                                                      \
     }
 
 int fl__release_frame_put(struct fl__buffer *out, const struct fl__release_report *report,

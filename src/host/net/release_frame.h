@@ -21,6 +21,8 @@ struct fl__release_report {
     uint64_t mode, flags;
     fl_index record;                 /* The `index` of the record that it follows. */
     struct fl__snapshot_id snapshot; /* Its newest one that is of use; index 0: none. */
+    /* Only on a running member, from its latest stamp. The version is UINT64_MAX if it is not known. */
+    uint64_t stamped, checksum, checksum_version, since;
     /* Only on a standby: */
     fl_index saved;    /* The entry of that snapshot, or of a newer checkpoint. */
     fl_index covered;  /* The log has no write after that snapshot up to here; 0: not known yet. */

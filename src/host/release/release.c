@@ -39,6 +39,7 @@ static void adopt(struct fl_node *node, const struct fl__release_record *record)
     if (record->closed != release->record.closed)
         tasks->accepted = 0;
     release->record = *record;
+    tasks->adopted_at = node->now;
     tasks->next_at = 0;
     fl__node_wake(node);
 }
@@ -193,6 +194,7 @@ static void tell(struct fl_node *node)
         .record = node->release.record.index};
     memcpy(report.label, tasks->build.label, sizeof report.label);
     fl__standby_fill_report(node, &report);
+    fl__trial_fill_report(node, &report);
     if (report.build != 0 || report.record != 0)
         fl__reports_tell(node, &report);
 }
@@ -207,6 +209,8 @@ void fl__release_look(struct fl_node *node)
     if (tasks->trial.step != FL__TRIAL_OVER)
         fl__trial_look(node);
     fl__release_follow(node);
+    if (fl__trial_borrow(node))
+        set_limits(node);
     fl__checkpoint_advance(node);
     release->is_fetching &= release->mode == FL__RELEASE_STANDS_BY;
     if (release->mode == FL__RELEASE_STANDS_BY) {
@@ -265,6 +269,7 @@ int fl__release_open(struct fl_node *node)
     tasks->first_commit = node->found.commit;
     release->record = find_committed(node, node->found.commit)->release;
     tasks->has_run = reference.build == tasks->build.id && reference.id.index >= release->record.opened;
+    release->latest = reference;
     fl__trial_begin(node, &reference);
     release->mode = find_mode(node, &release->write_limit);
     tasks->has_run |= release->mode == FL__RELEASE_RUNS;

@@ -102,14 +102,18 @@ static bool close_release(struct fl_node *node, const struct fl__release_report 
 struct fl__release_census fl__switch_take_census(const struct fl_node *node)
 {
     struct fl__release_census census = {.base = node->release.record.base, .is_settled = true};
+    const fl_time_us patience_us = 4 * node->options.election_timeout_us;
     fl_index accepted = UINT64_MAX;
     fl_index reached = node->roster.release.left; /* A member that has left may have applied this much. */
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *report = fl__reports_of(node, k);
         const struct fl__slot *slot = fl__reports_slot(node, k);
         if (!report || (slot && slot->state.health.is_hung)) {
-            census.away = node->roster.members[k].name;
-            census.is_settled &= report || !slot;
+            census.away = slot ? census.away : node->roster.members[k].name;
+            reached = UINT64_MAX;
+            /* Its report may be on its way. */
+            census.is_settled &= !slot || (node->now >= slot->up_at + patience_us &&
+                                           node->now >= node->release.tasks->adopted_at + patience_us);
             continue;
         }
         if (report->saved > census.base) {
@@ -123,8 +127,8 @@ struct fl__release_census fl__switch_take_census(const struct fl_node *node)
         accepted = report->accepted != 0 && report->accepted < accepted ? report->accepted : accepted;
     }
     census.is_accepted = census.covered + 1 >= accepted;
-    census.is_complete = census.covered >= node->release.record.closed ||
-                         (!census.away && census.is_settled && reached <= census.covered);
+    census.is_complete =
+        census.covered >= node->release.record.closed || (census.is_settled && reached <= census.covered);
     return census;
 }
 

@@ -25,6 +25,8 @@ struct fl__trial {
     struct fl__stamp reference;
     struct fl__snapshot_id from;
     bool is_sampling, has_writes, has_failed;
+    bool is_borrowed, is_comparable; /* The reference is another member's, with this checksum version. */
+    bool is_futile;                  /* No later trial could give a verdict. */
     struct fl__trial_sample sample, replayed;
     enum fl__verdict verdict;
     char detail[FL__PROBLEM_TEXT_SIZE];
@@ -67,6 +69,7 @@ struct fl__release_tasks {
     bool replays_to_stop;
     fl_index first_commit, stop_at, accepted;
     fl_index steady_since; /* The value of `loaded` in the last full turn. */
+    fl_time_us adopted_at; /* When the record last changed. */
     fl_time_us next_at;    /* While nothing changes, a running member looks again then. */
 
     /* standby.c */

@@ -2,6 +2,7 @@
 #include "host/release/trial.h"
 
 #include "host/node/snapshot_files.h"
+#include "host/release/reports.h"
 #include "host/replication/fatal.h"
 #include "host/snapshot/save.h"
 
@@ -96,10 +97,63 @@ void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference)
         trial->step = FL__TRIAL_REPLAYS;
 }
 
+void fl__trial_fill_report(const struct fl_node *node, struct fl__release_report *out)
+{
+    const struct fl__stamp *stamp = &node->release.latest;
+    const struct fl__build *build = &node->release.tasks->build;
+    if (node->release.mode != FL__RELEASE_RUNS || stamp->build == 0 || !build->has_checksum ||
+        node->snapshots.quarantine.outvoted != 0 || stamp->id.index < node->release.since)
+        return;
+    out->stamped = stamp->id.index;
+    out->checksum = stamp->checksum;
+    out->checksum_version = stamp->build == build->id ? build->checksum_version : UINT64_MAX;
+    out->since = stamp->since;
+}
+
+bool fl__trial_borrow(struct fl_node *node)
+{
+    struct fl__release_tasks *tasks = node->release.tasks;
+    struct fl__trial *trial = &tasks->trial;
+    const struct fl__release_record *record = &node->release.record;
+    if (trial->step != FL__TRIAL_OVER || trial->verdict != FL__VERDICT_NONE || trial->is_futile ||
+        tasks->has_run || record->count == 0 || !tasks->build.has_checksum || tasks->build.only_reports ||
+        node->release.holds_load || fl__release_record_find(record, tasks->build.id) ||
+        fl__release_record_has_other_name(record, tasks->build.id))
+        return false;
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const struct fl__release_report *other = fl__reports_of(node, k);
+        if (!other || other->stamped <= trial->reference.id.index || other->stamped <= node->release.loaded ||
+            other->stamped < record->opened || other->build == tasks->build.id)
+            continue;
+        *trial =
+            (struct fl__trial){.step = FL__TRIAL_REPLAYS,
+                               .reference = {.id.index = other->stamped,
+                                             .build = other->build,
+                                             .checksum = other->checksum,
+                                             .since = other->since},
+                               .from = fl__snapshot_files_newest(node),
+                               .is_borrowed = true,
+                               .is_comparable = other->checksum_version == tasks->build.checksum_version};
+        if (node->applier.applied + node->applier.handed > other->stamped)
+            fl__fatal_reload(node);
+        return true;
+    }
+    return false;
+}
+
+/* A borrowed reference has no file here. */
 static void load_reference(struct fl_node *node, struct fl__trial *trial)
 {
+    trial->is_futile = true;
     trial->step = FL__TRIAL_LOADS;
+    if (trial->is_borrowed && !trial->has_failed && !trial->is_comparable) {
+        end(node, FL__VERDICT_NONE,
+            "it has no checkpoint, and the other members have another version or stored form");
+        return;
+    }
     fl__fatal_reload(node);
+    if (trial->is_borrowed)
+        end(node, FL__VERDICT_CHANGED, NULL);
 }
 
 /* A build that the cluster has admitted probably fails for a local cause, such as a lack of memory. */
@@ -130,7 +184,7 @@ static void judge_replay(struct fl_node *node, struct fl__trial *trial)
 {
     trial->replayed = trial->sample;
     trial->has_writes = node->release.written != 0;
-    trial->has_failed = trial->sample.results != trial->reference.results &&
+    trial->has_failed = !trial->is_borrowed && trial->sample.results != trial->reference.results &&
                         (uint32_t)trial->sample.results == (uint32_t)trial->reference.results;
     (void)snprintf(trial->detail, sizeof trial->detail, "%s entry %" PRIu64,
                    trial->has_failed ? "a write has other results shortly before" : "the state differs after",
@@ -165,6 +219,7 @@ static void take_step(struct fl_node *node, struct fl__trial *trial)
         return;
     }
     trial->is_sampling = false;
+    trial->is_futile |= !trial->sample.is_taken;
     if (!trial->sample.is_taken)
         give_up(node, "it cannot save its state");
     else if (trial->step == FL__TRIAL_REPLAYS)
@@ -180,13 +235,16 @@ void fl__trial_look(struct fl_node *node)
     const struct fl__snapshot_id newest = fl__snapshot_files_newest(node);
     const fl_index goal = trial->reference.id.index, hole = snapshots->first_hole;
     /* The leader's snapshot would replace the history, so it waits unless the replay needs it. */
-    node->release.holds_offers = is_new_build(node) && hole == 0 && node->damaged == 0 &&
-                                 !snapshots->has_load_failed && !node->fatal.is_in_doubt;
+    node->release.holds_offers = is_new_build(node) && !trial->is_borrowed && hole == 0 &&
+                                 node->damaged == 0 && !snapshots->has_load_failed &&
+                                 !node->fatal.is_in_doubt;
     if (snapshots->must_load || node->fatal.must_reload || fl__save_is_busy(node))
         return;
     if (node->release.loaded > goal || fl__fatal_is_void(node, goal) || snapshots->quarantine.outvoted != 0 ||
-        node->release.loaded < node->release.since) {
-        give_up(node, "its checkpoint is out of date");
+        (node->release.loaded < trial->reference.since && node->applier.applied > 0) ||
+        (trial->is_borrowed && fl__wal_lacks_space(node->wal))) {
+        trial->is_futile = node->release.loaded <= goal;
+        give_up(node, "its log does not lead to a checkpoint");
     } else if (trial->step == FL__TRIAL_LOADS && node->release.loaded != goal) {
         give_up(node, "it cannot load its checkpoint");
     } else if (node->fatal.halt.index != 0) {

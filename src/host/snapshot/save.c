@@ -312,6 +312,7 @@ static void end(struct fl_node *node)
     const struct fl__saver *saver = node->snapshot_tasks->saver;
     const struct fl__snapshot_id id = saver->id;
     fl_time_us took = fl__node_now(node) - saver->began_at;
+    node->release.latest = saver->stamp;
     if (saver->is_local) {
         node->release.checkpoint = saver->stamp;
         become_idle(node);

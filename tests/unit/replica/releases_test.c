@@ -295,7 +295,7 @@ TEST(test_a_build_that_has_failed_its_trial_stays_barred_after_a_switch)
         AWAIT(n == 2 || status_of(n).is_standing_by);
     }
     assert_int_equal(faulty_write(1), 103);
-    AWAIT(strstr(look(0)->report.verdict_detail, "passed no trial"));
+    AWAIT(look(0)->status.snapshot >= look(1)->status.snapshot && status_of(0).is_standing_by);
     faulty_end();
 }
 
@@ -309,4 +309,18 @@ TEST(test_a_stop_saves_the_writes_before_a_failed_entry)
     restart(0, "b", 10);
     assert_int_equal(faulty_read(0), 12);
     faulty_end();
+}
+
+TEST(test_a_member_with_an_empty_disk_is_tried_against_the_checkpoint_of_another)
+{
+    for (uint64_t step = 1; step <= 2; step++) {
+        begin(3, true);
+        AWAIT(look(0)->report.checkpoint != 0 && look(1)->report.checkpoint != 0);
+        faulty_stop(2);
+        faulty[2].directory[strlen(faulty[2].directory) - 2] = 'm';
+        restart(2, "b", step);
+        AWAIT(status_of(2).is_ready || status_of(2).is_standing_by);
+        assert_string_equal(look(2)->report.verdict, step == 1 ? "passed" : "changed");
+        faulty_end();
+    }
 }
