@@ -73,7 +73,7 @@ static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
     const struct fl__admission *listed = fl__release_record_find(record, tasks->build.id);
     const fl_index end = record->closed != 0 ? record->closed : UINT64_MAX;
     const bool has_passed = tasks->trial.verdict == FL__VERDICT_PASSED || tasks->build.only_reports;
-    const bool is_trusted = record->closed == 0 && record->opened == 0;
+    const bool is_trusted = record->closed == 0 && record->opened == 0 && !tasks->trial.is_refused;
     tasks->asks = false;
     *limit = 0;
     if (tasks->trial.step != FL__TRIAL_OVER) {
@@ -209,7 +209,7 @@ void fl__release_look(struct fl_node *node)
     if (tasks->trial.step != FL__TRIAL_OVER)
         fl__trial_look(node);
     fl__release_follow(node);
-    if (fl__trial_borrow(node))
+    if (fl__trial_retry(node))
         set_limits(node);
     fl__checkpoint_advance(node);
     release->is_fetching &= release->mode == FL__RELEASE_STANDS_BY;

@@ -111,9 +111,9 @@ struct fl__release_census fl__switch_take_census(const struct fl_node *node)
         if (!report || (slot && slot->state.health.is_hung)) {
             census.away = slot ? census.away : node->roster.members[k].name;
             reached = UINT64_MAX;
-            /* Its report may be on its way. */
-            census.is_settled &= !slot || (node->now >= slot->up_at + patience_us &&
-                                           node->now >= node->release.tasks->adopted_at + patience_us);
+            /* It may be starting, or its report may be on its way. */
+            census.is_settled &= node->now >= (slot ? slot->up_at : 0) + patience_us &&
+                                 node->now >= node->release.tasks->adopted_at + patience_us;
             continue;
         }
         if (report->saved > census.base) {

@@ -26,7 +26,8 @@ struct fl__trial {
     struct fl__snapshot_id from;
     bool is_sampling, has_writes, has_failed;
     bool is_borrowed, is_comparable; /* The reference is another member's, with this checksum version. */
-    bool is_futile;                  /* No later trial could give a verdict. */
+    bool is_refused; /* load() has refused the reference. The trial goes on if a later attempt succeeds. */
+    bool is_futile;  /* No later trial could give a verdict. */
     struct fl__trial_sample sample, replayed;
     enum fl__verdict verdict;
     char detail[FL__PROBLEM_TEXT_SIZE];

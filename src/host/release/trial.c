@@ -19,7 +19,8 @@ static void end(struct fl_node *node, enum fl__verdict verdict, const char *deta
 {
     const struct fl__build *build = &node->release.tasks->build;
     struct fl__trial *trial = &node->release.tasks->trial;
-    const bool replays_writes = node->release.record.opened == 0; /* Otherwise the member stands by. */
+    const bool replays_writes =
+        node->release.record.opened == 0 && !trial->is_refused; /* Otherwise the member stands by. */
     trial->step = FL__TRIAL_OVER;
     trial->verdict = verdict;
     node->release.holds_offers = false;
@@ -95,50 +96,6 @@ void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference)
         pass(node, trial);
     else
         trial->step = FL__TRIAL_REPLAYS;
-}
-
-void fl__trial_fill_report(const struct fl_node *node, struct fl__release_report *out)
-{
-    const struct fl__stamp *stamp = &node->release.latest;
-    const struct fl__build *build = &node->release.tasks->build;
-    if (node->release.mode != FL__RELEASE_RUNS || stamp->build == 0 || !build->has_checksum ||
-        node->snapshots.quarantine.outvoted != 0 || stamp->id.index < node->release.since)
-        return;
-    out->stamped = stamp->id.index;
-    out->checksum = stamp->checksum;
-    out->checksum_version = stamp->build == build->id ? build->checksum_version : UINT64_MAX;
-    out->since = stamp->since;
-}
-
-bool fl__trial_borrow(struct fl_node *node)
-{
-    struct fl__release_tasks *tasks = node->release.tasks;
-    struct fl__trial *trial = &tasks->trial;
-    const struct fl__release_record *record = &node->release.record;
-    if (trial->step != FL__TRIAL_OVER || trial->verdict != FL__VERDICT_NONE || trial->is_futile ||
-        tasks->has_run || record->count == 0 || !tasks->build.has_checksum || tasks->build.only_reports ||
-        node->release.holds_load || fl__release_record_find(record, tasks->build.id) ||
-        fl__release_record_has_other_name(record, tasks->build.id))
-        return false;
-    for (uint32_t k = 0; k < node->roster.count; k++) {
-        const struct fl__release_report *other = fl__reports_of(node, k);
-        if (!other || other->stamped <= trial->reference.id.index || other->stamped <= node->release.loaded ||
-            other->stamped < record->opened || other->build == tasks->build.id)
-            continue;
-        *trial =
-            (struct fl__trial){.step = FL__TRIAL_REPLAYS,
-                               .reference = {.id.index = other->stamped,
-                                             .build = other->build,
-                                             .checksum = other->checksum,
-                                             .since = other->since},
-                               .from = fl__snapshot_files_newest(node),
-                               .is_borrowed = true,
-                               .is_comparable = other->checksum_version == tasks->build.checksum_version};
-        if (node->applier.applied + node->applier.handed > other->stamped)
-            fl__fatal_reload(node);
-        return true;
-    }
-    return false;
 }
 
 /* A borrowed reference has no file here. */
@@ -246,6 +203,8 @@ void fl__trial_look(struct fl_node *node)
         trial->is_futile = node->release.loaded <= goal;
         give_up(node, "its log does not lead to a checkpoint");
     } else if (trial->step == FL__TRIAL_LOADS && node->release.loaded != goal) {
+        trial->is_refused = node->release.refused == goal && is_new_build(node) &&
+                            !node->release.tasks->build.only_reports && node->release.record.count > 0;
         give_up(node, "it cannot load its checkpoint");
     } else if (node->fatal.halt.index != 0) {
         fl__trial_fail(node, node->fatal.halt.index, false, node->applier.stuck);
@@ -256,4 +215,54 @@ void fl__trial_look(struct fl_node *node)
     } else if (node->applier.applied == goal && fl__node_is_sure(node)) {
         take_step(node, trial);
     }
+}
+
+void fl__trial_fill_report(const struct fl_node *node, struct fl__release_report *out)
+{
+    const struct fl__stamp *stamp = &node->release.latest;
+    const struct fl__build *build = &node->release.tasks->build;
+    if (node->release.mode != FL__RELEASE_RUNS || stamp->build == 0 || !build->has_checksum ||
+        node->snapshots.quarantine.outvoted != 0 || stamp->id.index < node->release.since)
+        return;
+    out->stamped = stamp->id.index;
+    out->checksum = stamp->checksum;
+    out->checksum_version = stamp->build == build->id ? build->checksum_version : UINT64_MAX;
+    out->since = stamp->since;
+}
+
+bool fl__trial_retry(struct fl_node *node)
+{
+    struct fl__release_tasks *tasks = node->release.tasks;
+    struct fl__trial *trial = &tasks->trial;
+    const struct fl__release_record *record = &node->release.record;
+    if (trial->is_refused && node->release.mode == FL__RELEASE_STANDS_BY &&
+        node->release.loaded >= trial->reference.id.index) {
+        trial->is_refused = false;
+        load_reference(node, trial);
+        return true;
+    }
+    if (trial->step != FL__TRIAL_OVER || trial->verdict != FL__VERDICT_NONE || trial->is_futile ||
+        tasks->has_run || record->count == 0 || !tasks->build.has_checksum || tasks->build.only_reports ||
+        node->release.holds_load || fl__release_record_find(record, tasks->build.id) ||
+        fl__release_record_has_other_name(record, tasks->build.id))
+        return false;
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const struct fl__release_report *other = fl__reports_of(node, k);
+        if (!other || other->stamped <= trial->reference.id.index || other->stamped <= node->release.loaded ||
+            other->stamped < record->opened || other->build == tasks->build.id)
+            continue;
+        *trial =
+            (struct fl__trial){.step = FL__TRIAL_REPLAYS,
+                               .reference = {.id.index = other->stamped,
+                                             .build = other->build,
+                                             .checksum = other->checksum,
+                                             .since = other->since},
+                               .from = fl__snapshot_files_newest(node),
+                               .is_borrowed = true,
+                               .is_comparable = other->checksum_version == tasks->build.checksum_version};
+        if (node->applier.applied + node->applier.handed > other->stamped)
+            fl__fatal_reload(node);
+        return true;
+    }
+    return false;
 }

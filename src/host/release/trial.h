@@ -12,8 +12,8 @@
 #include "host/release/tasks.h"
 
 void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference);
-void fl__trial_look(struct fl_node *node);   /* Once a turn, until the trial is over. */
-bool fl__trial_borrow(struct fl_node *node); /* True: such a trial has begun. */
+void fl__trial_look(struct fl_node *node);  /* Once a turn, until the trial is over. */
+bool fl__trial_retry(struct fl_node *node); /* After a trial without a verdict. True: another has begun. */
 void fl__trial_fill_report(const struct fl_node *node, struct fl__release_report *out);
 /* A replay has failed at this entry, or has computed other results there. That counts until the admission. */
 void fl__trial_fail(struct fl_node *node, fl_index index, bool has_other_results, const char *why);

@@ -229,7 +229,6 @@ TEST(test_a_majority_that_cannot_load_the_state_causes_no_switch)
     begin(3, true);
     for (int n = 1; n < 3; n++) {
         faulty[n].troubles[FL__CALLBACK_LOAD] = TROUBLE_FAILS;
-        faulty[n].options.release = "v2";
         restart(n, "b", 10);
         AWAIT(has_logged(n, "cannot load the state"));
         assert_false(status_of(n).is_standing_by);
