@@ -348,7 +348,9 @@ static int ask_leader(struct skipping *skipping)
 {
     const struct fl__survey *survey = skipping->survey;
     const fl_time_us until = fl__now() + skipping->asker->timeout;
-    const char *way = is_risky(&skipping->agreed) ? "FORCE" : NULL;
+    const bool forces_standby =
+        skipping->agreed.has_standby && fl__settings_flag(&skipping->call->settings, "force");
+    const char *way = is_risky(&skipping->agreed) || forces_standby ? "FORCE" : NULL;
     struct fl__problem problem;
     for (;;) {
         look_again(skipping); /* The question may have waited for long. */

@@ -23,7 +23,9 @@ static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
 {
     if (view->answers && view->level_known < FL__SKIP_LEVEL)
         add_name(entry->old, view);
-    if (!view->answers || (view->damaged && view->fatal == 0)) {
+    if (view->answers && view->fatal == 0 && fl__view_stands_by(view) && view->applied < entry->index) {
+        entry->has_standby = true;
+    } else if (!view->answers || (view->damaged && view->fatal == 0)) {
         add_name(entry->away, view);
     } else if (view->fatal == entry->index) {
         add_name(entry->stopped, view);

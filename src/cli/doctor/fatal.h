@@ -31,6 +31,7 @@ struct fl__fatal_entry {
     bool is_difference; /* A member has stopped because its results differ from those that callers got. */
     bool is_tick;       /* It holds no command. */
     bool is_recorded;   /* It is of level 8 or later: a node that applied it would know. */
+    bool has_standby;   /* Only the leader knows whether an earlier build has applied the entry there. */
 };
 
 void fl__fatal_entry_find(const struct fl__survey *survey, fl_index index, struct fl__fatal_entry *out);

@@ -61,6 +61,7 @@ struct fl__stamp fl__checkpoint_open(struct fl_node *node)
     struct fl__stamp stamp = fl__stamp_read(node->io, path);
     if (stamp.id.index == 0)
         stamp = undo_promotion(node, path);
+    node->release.tasks->checkpoints.first_reached = node->fatal.crashes->reached;
     node->release.tasks->checkpoints.has_file = stamp.id.index != 0;
     if (is_of_log(node, &stamp))
         return node->release.checkpoint = stamp;
@@ -106,19 +107,11 @@ static void give_up_file(struct fl_node *node, struct fl__checkpoints *own, bool
         node->io->vtable->unlink(node->io, &own->op, path);
 }
 
-/* The log and the snapshots need the space more. */
-static bool is_in_the_way(const struct fl_node *node, uint64_t size)
-{
-    return node->release.mode == FL__RELEASE_RUNS && !node->release.is_stopping &&
-           size >= node->options.segment_size / 16 &&
-           (node->machine_report.lacks_space || fl__wal_lacks_space(node->wal));
-}
-
 static bool is_obsolete(const struct fl_node *node, const struct fl__snapshot_id *id)
 {
     return id->index <= fl__snapshot_files_newest(node).index ||
            id->index <= node->snapshots.installed.index || fl__fatal_is_void(node, id->index) ||
-           node->snapshots.quarantine.outvoted != 0 || is_in_the_way(node, id->size);
+           node->snapshots.quarantine.outvoted != 0;
 }
 
 /* A load has checked the file, or this process has written it. */
@@ -148,14 +141,18 @@ bool fl__checkpoint_is_owed(const struct fl_node *node)
            !node->machine_report.is_in_doubt && node->snapshots.quarantine.outvoted == 0;
 }
 
-/* An entry that has failed will ruin the state again, so the state is saved just before it. */
+/* The first entry that was never applied may ruin the state again, or end the process. So the state is saved
+ * before it, if it has failed, or if this build was started only to finish its release. */
 fl_index fl__checkpoint_limit(const struct fl_node *node)
 {
     const struct fl__crashes *crashes = node->fatal.crashes;
-    const bool saves = crashes->alone_until > crashes->reached && node->applier.applied == crashes->reached &&
-                       node->release.tasks->checkpoints.pause_us == 0 && fl__checkpoint_is_owed(node) &&
+    const struct fl__checkpoints *own = &node->release.tasks->checkpoints;
+    const fl_index goal = crashes->alone_until > crashes->reached ? crashes->reached
+                          : node->release.record.closed != 0      ? own->first_reached
+                                                                  : 0;
+    const bool saves = node->applier.applied == goal && own->pause_us == 0 && fl__checkpoint_is_owed(node) &&
                        !node->transport.state.health.is_hung;
-    return saves ? crashes->reached : UINT64_MAX;
+    return saves || node->applier.applied < goal ? goal : UINT64_MAX;
 }
 
 static bool is_due(struct fl_node *node, const struct fl__checkpoints *own)

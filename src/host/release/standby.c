@@ -5,6 +5,7 @@
 #include "host/node/snapshot_files.h"
 #include "host/release/checkpoint.h"
 #include "host/release/reports.h"
+#include "host/release/switch.h"
 #include "host/replication/fatal.h"
 #include "host/snapshot/load.h"
 #include "host/snapshot/receive.h"
@@ -61,6 +62,8 @@ static void maybe_fetch(struct fl_node *node, struct fl__release_tasks *tasks)
     const struct fl__release_state *release = &node->release;
     const fl_index newest = fl__snapshot_files_newest(node).index;
     const bool lacks_base = fl__standby_lacks_base(node);
+    /* During a switch, only the last state is worth its transfer. */
+    const bool awaits_last = release->record.closed != 0 && !fl__switch_take_census(node).is_settled;
     const struct fl__snapshot_id *best = NULL;
     struct fl__slot *source = NULL;
     for (uint32_t k = 0; k < node->roster.count; k++) {
@@ -68,7 +71,8 @@ static void maybe_fetch(struct fl_node *node, struct fl__release_tasks *tasks)
         const struct fl__release_report *report = fl__reports_of(node, place);
         const fl_index index = report && report != &tasks->own ? report->snapshot.index : 0;
         if (index <= (best ? best->index : newest) || index > node->status.commit ||
-            (!lacks_base && (index <= find_saved(node) || index < release->written)))
+            (!lacks_base && (index <= find_saved(node) || index < release->written ||
+                             (awaits_last && report->covered < release->record.closed))))
             continue;
         best = &report->snapshot;
         source = fl__reports_slot(node, place);

@@ -42,6 +42,7 @@ struct fl__checkpoints {
         FL__CHECKPOINT_NOTING
     } step;
     struct fl_io_op op;
+    fl_index first_reached; /* The last entry that earlier processes have applied. */
     bool has_file;
     bool waits;                  /* A save is due, and waits for the open batches to end. */
     fl_index saving, saved;      /* The entries of the running save, and of this process's last good one. */
