@@ -21,7 +21,7 @@ from ._errors import RefusedError, UnknownOutcomeError
 from ._proxy import make_proxy
 from ._socket import (CHUNK_SIZE, ERRORS, HELLO, LOCAL_READ, MAGIC, READ, REPLY, REQUEST, REQUEST_SIZE_MAX, STATUS,
                       WRITE, Socket, decode_error, resolve, until_ready)
-from ._waiting import NO_LIMIT_US, Status, to_microseconds
+from ._waiting import NO_LIMIT_US, Status, status_of, to_microseconds
 
 T = TypeVar("T")
 Wait = tuple[Socket | None, bool, float]  # The socket or a mere pause, whether to send, and the longest wait.
@@ -180,5 +180,4 @@ def status(proxy: object, timeout: float | None = 1.0) -> Status:
     """The status of the member behind a proxy of connect(). Raises RefusedError if the member does not answer."""
     if not isinstance(client := getattr(proxy, "__fairlead_connection__", None), Client):
         raise TypeError("status() takes the result of fairlead.connect(). A Replica has its own method status()")
-    fields = _codec.decode(client._run(STATUS, b"", to_microseconds("timeout", timeout))[0])
-    return Status(*(fields[name] for name in Status._fields))
+    return status_of(_codec.decode(client._run(STATUS, b"", to_microseconds("timeout", timeout))[0]))

@@ -142,8 +142,8 @@ class Machine:
                 args, kwargs = (_codec.arguments_of(2, args, kwargs, classes) if is_read else
                                 self._unwrap(name, args, level))
         except Exception as error:
-            self._log.error("cannot load the arguments of %s(). If its classes are older than the caller's, upgrade "
-                            "them. Otherwise: %s", name, error)
+            self._log.warning("cannot load the arguments of %s(). This needs a remedy only if the member stops: if its "
+                              "classes are older than the caller's, upgrade them. Otherwise: %s", name, error)
             raise _CannotApply(f"its classes do not fit the arguments of {name}(); its log has the details") from None
         is_watched = not is_read and self._watch.start(method.function)
         checksum = self._checksum_before(name) if is_read else None
@@ -249,9 +249,9 @@ class Machine:
                 with _command_of(entry, seed):
                     self._run_timer_method("timer")
             return True
-        except BaseException:
-            self._log.exception("cannot apply entry %d, because the method with @fairlead.deadline or @fairlead.timer "
-                                "has raised. No write is lost", entry[2])
+        except BaseException:  # In a trial this is no error. Otherwise the library logs one.
+            self._log.warning("cannot apply entry %d, because the method with @fairlead.deadline or @fairlead.timer "
+                              "has raised. No write is lost", entry[2], exc_info=True)
             return False
 
     def save(self, level: int) -> bytes | None:
@@ -269,8 +269,9 @@ class Machine:
                             exc_info=not isinstance(error, StateError))
             return None
 
+    @property
     def gap_count(self) -> int:
-        return len(self.state.gaps)
+        return min(len(self.state.gaps), 255)
 
     def load(self, data: bytes) -> bool:
         try:
@@ -287,12 +288,10 @@ class Machine:
         replayed, self._replayed = self._replayed, None
         if not is_checkpoint:
             self._replayed = self.checksum, self.state.checksums_of_parts(), self.state.gaps
-        if not is_checkpoint or replayed and replayed[0] == self.checksum:
+        if not is_checkpoint or not replayed or replayed[0] == self.checksum:
             return True, ""
         if self.state.has_converted:
             return False, "the form of __getstate__() has changed"
-        if not replayed:
-            return True, ""
         if gaps := replayed[2].items() ^ self.state.gaps.items():
             return False, f"an earlier build has applied calls without the field {min(gaps)[0]}"
         names = sorted({name for name, _ in replayed[1].items() ^ self.state.checksums_of_parts().items()})

@@ -51,6 +51,10 @@ def watch_status(replica: Handle, seen: int, /) -> tuple[int, tuple[int, int, st
     """Waits until `change` is above `seen`. Returns a code, and the fields of a Status."""
 
 
+def describe_standby(replica: Handle, /) -> bytes:
+    """Why the member stands by, and what ends its wait. Empty: it does not stand by."""
+
+
 def metrics(replica: Handle, /) -> tuple[int, str]:
     """Returns a code, and the text for Prometheus."""
 

@@ -160,7 +160,7 @@ class Server:
                                    f"{data[:100].decode(errors='replace')!r}. Pass its class, or its `application`, "
                                    "to connect()", "FL_ECLUSTER")
         elif kind == STATUS:
-            result = _codec.encode(self._connection.status()._asdict(), "")
+            result = _codec.encode([*(status := self._connection.status()), status.is_standing_by], "")
         elif kind == WRITE:
             self._check_call(data, False)
             self._idle.pop(socket, None)

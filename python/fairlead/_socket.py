@@ -7,7 +7,7 @@ Each is a header and `size` bytes. Numbers are little-endian.
 
 The first request is HELLO, with the application's name. The others hold an encoded call. With the outcome 0, a reply
 holds what the method has returned or raised. Outcome N is the Nth of ERRORS, with its code, a space and its text.
-STATUS holds nothing, and its reply is a dict of the status' fields.
+STATUS holds nothing, and its reply is a list of the status' fields.
 A member runs no request that it has not received completely.
 """
 import _socket

@@ -1,12 +1,12 @@
 """Submits encoded calls to a replica, and waits for their outcomes: in a thread, or in an event loop."""
 import asyncio
-import contextlib
 import itertools
 import math
 import threading
 import time
 import weakref
-from typing import NamedTuple
+from collections.abc import Sequence
+from typing import Any, NamedTuple
 
 from . import _native
 from ._errors import Error, error_for
@@ -21,15 +21,25 @@ TICKET_SIZE = 8
 _tickets = itertools.count()
 
 
-class Status(NamedTuple):
-    """What a member believes. Leading is no lock: a leader that was paused still believes that it leads."""
+class _StatusTuple(NamedTuple):
+    """Programs for version 0.9.0 may unpack these six, so later fields are only attributes."""
     change: int  # Rises whenever another field changes.
     term: int
     leader: str | None  # Its name. None: no leader is known.
     is_leader: bool  # This member leads, and is ready.
     is_ready: bool  # Its state was recently current, and no method is stuck.
     is_removed: bool
-    is_standing_by: bool = False  # Its build has changed the logic, and waits until a majority has that build.
+
+
+class Status(_StatusTuple):
+    """What a member believes. Leading is no lock: a leader that was paused still believes that it leads."""
+    is_standing_by = False  # Its build has changed the logic, and waits until a majority has that build.
+
+
+def status_of(fields: Sequence[Any]) -> Status:
+    status = Status(*fields[:6])
+    status.is_standing_by = fields[6]
+    return status
 
 
 def to_microseconds(name: str, seconds: float | None) -> int:
@@ -100,14 +110,13 @@ class Connection:
         code, fields = _native.watch_status(self.handle(), seen)
         if code:
             raise error_for(code)
-        return Status(*fields)
+        return status_of(fields)
 
     def _explain(self, error: Error) -> Error:
         """The library has no code of its own for a call that has waited on a standby."""
-        with contextlib.suppress(Error):
-            if error.code in ("FL_EUNAVAILABLE", "FL_EDAMAGED") and self.status().is_standing_by:
-                error.args = ("this member stands by, because it has another release than the cluster runs; nothing "
-                              "was done. It serves once a majority has its build. `fairlead status` has the details",)
+        handle = self._handle
+        if handle and error.code in ("FL_EUNAVAILABLE", "FL_EDAMAGED") and (why := _native.describe_standby(handle)):
+            error.args = (f"nothing was done, because this member stands by: {why.decode(errors='replace')}",)
         return error
 
     def call(self, kind: int, data: bytes, timeout_us: int) -> bytes:

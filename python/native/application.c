@@ -167,6 +167,17 @@ static bool timer(void *machine, const struct fl_command *now)
     return has_run;
 }
 
+/* With the GIL: a number that the Machine has set in save(). */
+static uint64_t saved_number(PyObject *machine, const char *name)
+{
+    PyObject *number = PyObject_GetAttrString(machine, name);
+    const uint64_t value = number ? PyLong_AsUnsignedLongLong(number) : 0;
+    if (PyErr_Occurred())
+        PyErr_WriteUnraisable(NULL);
+    Py_XDECREF(number);
+    return value;
+}
+
 /* Writing and reading wait for the disk, so they run without the GIL. */
 static bool save(void *machine, struct fl_output *out)
 {
@@ -176,6 +187,7 @@ static bool save(void *machine, struct fl_output *out)
     Py_ssize_t size;
     const bool is_saved = bytes && bytes != Py_None && PyBytes_AsStringAndSize(bytes, &data, &size) == 0;
     if (is_saved) {
+        fl_output_set_gaps(out, (uint8_t)saved_number(machine, "gap_count"));
         const uint64_t head = htole64((uint64_t)size);
         PyThreadState *thread = PyEval_SaveThread();
         (void)fl_output_write(out, &head, sizeof head);
@@ -213,15 +225,10 @@ static bool load(void *machine, struct fl_input *in)
     return is_loaded;
 }
 
-/* The Machine has computed it in save(). */
 static uint64_t checksum(void *machine)
 {
     const PyGILState_STATE lock = PyGILState_Ensure();
-    PyObject *number = PyObject_GetAttrString(machine, "checksum");
-    const uint64_t value = number ? PyLong_AsUnsignedLongLong(number) : 0;
-    if (PyErr_Occurred())
-        PyErr_WriteUnraisable(NULL);
-    Py_XDECREF(number);
+    const uint64_t value = saved_number(machine, "checksum");
     PyGILState_Release(lock);
     return value;
 }

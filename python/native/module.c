@@ -143,6 +143,17 @@ static PyObject *watch_status(PyObject *module, PyObject *args)
                          PyBool_FromLong(status.is_removed), PyBool_FromLong(status.is_standing_by));
 }
 
+static PyObject *describe_standby(PyObject *module, PyObject *capsule)
+{
+    const struct python_replica *handle = PyCapsule_GetPointer(capsule, CAPSULE);
+    char text[1024];
+    (void)module;
+    if (!handle)
+        return NULL;
+    return PyBytes_FromString(fl_replica_describe_standby(handle->replica, text, sizeof text) == FL_OK ? text
+                                                                                                       : "");
+}
+
 static PyObject *stop(PyObject *module, PyObject *capsule)
 {
     struct python_replica *handle = PyCapsule_GetPointer(capsule, CAPSULE);
@@ -217,6 +228,7 @@ PyMODINIT_FUNC PyInit__native(void)
         {"open", open_replica, METH_VARARGS, NULL},
         {"submit", submit, METH_VARARGS, NULL},
         {"watch_status", watch_status, METH_VARARGS, NULL},
+        {"describe_standby", describe_standby, METH_O, NULL},
         {"metrics", metrics, METH_O, NULL},
         {"stop", stop, METH_O, NULL},
         {"describe", describe, METH_VARARGS, NULL},

@@ -3,6 +3,7 @@
 
 #include <linux/futex.h>
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -236,6 +237,17 @@ int fl_replica_watch_status(struct fl_replica *replica, uint64_t seen, uint64_t 
     outcome = dispatcher->outbox.closed_error;
     pthread_mutex_unlock(&replica->lock);
     return outcome != FL_OK ? outcome : out->change > seen ? FL_OK : FL_ETIMEOUT;
+}
+
+int fl_replica_describe_standby(struct fl_replica *replica, char *text, size_t size)
+{
+    const int outcome = text ? check_call(replica, NULL, 0, true) : FL_EINVAL;
+    if (outcome != FL_OK)
+        return outcome;
+    pthread_mutex_lock(&replica->lock);
+    (void)snprintf(text, size, "%s", replica->dispatcher.standby_text);
+    pthread_mutex_unlock(&replica->lock);
+    return FL_OK;
 }
 
 struct node_call {

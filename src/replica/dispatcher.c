@@ -495,6 +495,11 @@ static void publish_status(struct fl__dispatcher *dispatcher, const struct fl_no
     for (uint32_t k = 0; node && node->has_leader && !next.is_removed && k < node->peer_count; k++)
         if (node->peers[k].member.id == node->leader)
             memcpy(next.leader, node->peers[k].member.name, sizeof next.leader);
+    dispatcher->standby_text[0] = '\0';
+    if (node && dispatcher->node->release.mode == FL__RELEASE_STANDS_BY)
+        (void)snprintf(dispatcher->standby_text, sizeof dispatcher->standby_text, "%s. %s",
+                       dispatcher->node->machine_report.verdict_detail,
+                       dispatcher->node->machine_report.awaits);
     if (node && next.term == now->term && next.is_leader == now->is_leader &&
         next.is_ready == now->is_ready && next.is_removed == now->is_removed &&
         next.is_standing_by == now->is_standing_by && strcmp(next.leader, now->leader) == 0)

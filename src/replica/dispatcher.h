@@ -108,6 +108,7 @@ struct fl__dispatcher {
     /* Under the lock. */
     fl_id self; /* 0: not known yet. */
     struct fl_replica_status status;
+    char standby_text[640]; /* See fl_replica_describe_standby(). */
     struct fl__outbox outbox;
     struct fl__applier_task *first_task, *last_task;
     struct fl__batch_task batches[FL_BATCHES_MAX];

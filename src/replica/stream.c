@@ -41,6 +41,12 @@ uint32_t fl_output_level(const struct fl_output *out)
     return out->level;
 }
 
+void fl_output_set_gaps(struct fl_output *out, uint8_t count)
+{
+    fl_require(out, "`out` must not be NULL");
+    out->gap_count = count;
+}
+
 size_t fl_input_read(struct fl_input *in, void *data, size_t size)
 {
     fl_require(in && (data || size == 0), "`in` and `data` must not be NULL");

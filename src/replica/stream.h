@@ -12,7 +12,8 @@ struct fl_output {
     /* Empties `bytes` when they have reached size_max, and more come. NULL or false: the output fails. */
     bool (*flush)(void *context);
     void *context;
-    uint32_t level; /* Of a snapshot. */
+    uint32_t level;    /* Of a snapshot. */
+    uint8_t gap_count; /* From fl_output_set_gaps(). */
 };
 
 struct fl_input {

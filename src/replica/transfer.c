@@ -8,6 +8,7 @@
 #include "host/node/host.h"
 #include "host/node/level.h"
 #include "host/release/tasks.h"
+#include "host/snapshot/compare.h"
 #include "host/snapshot/result_mismatch.h"
 #include "replica/delivery.h"
 #include "replica/supervisor.h"
@@ -304,6 +305,7 @@ static uint64_t on_checksum(void *state, void *picture, uint64_t *version)
                                          : dispatcher->self | (uint64_t)1 << 63;
     struct fl__transfer *transfer = picture;
     struct fl__release_state *release = &dispatcher->opened->release;
+    *version |= (uint64_t)transfer->output.gap_count << FL__GAPS_SHIFT;
     transfer->sample.is_taken = true;
     transfer->sample.checksum = transfer->checksum;
     release->results = transfer->sample.results;

@@ -1,4 +1,5 @@
 """What a build depends on, what its trial reports, and calls between members whose records have other fields."""
+import asyncio
 import collections
 import dataclasses
 import decimal
@@ -14,10 +15,11 @@ import fairlead
 from fairlead import _codec
 from fairlead._build import build_of
 from fairlead._field_notes import UsedClasses
-from support import Machine
+from support import QUICK, Machine, take_snapshot, wait_for
 from test_classes import holder, module, record
 from test_state import after, converting, versioned, with_attributes
 
+PORT = 24290
 FILES = {
     "app.py": "import json, shop.rules as rules\nclass Shop:\n def buy(self): import lazy, vendor.api, missing\n",
     "shop/__init__.py": "#", "shop/rules.py": "from . import (  # (\n prices as p,\n tax)\nfrom .plain.deep import *",
@@ -109,7 +111,7 @@ def test_an_older_member_reads_the_old_name_and_omits_a_default(caplog, old, new
         apply(machine, newer, job, job)
     first, second = older.state.instance.data
     assert first is second and first == old(job.name, old("inner", "ada")) and not hasattr(first, "rank")
-    assert trial(newer, older.save()) == (True, "") and newer.gap_count() == 0 and not caplog.text
+    assert trial(newer, older.save()) == (True, "") and newer.gap_count == 0 and not caplog.text
     assert "do not fit" in apply(older, newer, job, LOW)
     older.level = 16
     assert "do not fit" in apply(older, newer, job)
@@ -147,11 +149,79 @@ def test_a_value_in_a_lacking_field_is_logged_once_and_causes_no_verdict(caplog)
     assert upgraded.load(snapshot := older.save()) and older.load(snapshot)
     for machine in (older, newer, upgraded):
         apply(machine, newer, code="self.data.append(dataclasses.replace(self.data[0]))", index=8)
-    assert [machine.gap_count() for machine in (older, newer, upgraded)] == [0, 0, 1]
+    assert [machine.gap_count for machine in (older, newer, upgraded)] == [0, 0, 1]
     complete = newer.save()
     for machine in (newer, upgraded):
         assert trial(machine, older.save()) == (False, "an earlier build has applied calls without the field Job.rank")
     checkpoint = upgraded.save()
     apply(upgraded, newer, "changed logic", index=9)
     assert trial(upgraded, checkpoint) == (True, "the attribute data differs")
-    assert upgraded.load(complete) and upgraded.gap_count() == 0
+    assert upgraded.load(complete) and upgraded.gap_count == 0
+
+
+JOBS = """
+import dataclasses
+@dataclass
+class Job:
+    name: str
+    {}
+class Jobs:
+    def __init__(self): self.jobs, self.number = [], 0
+    @fairlead.write
+    def add(self, job): self.jobs.append(dataclasses.replace(job)); {}
+    @fairlead.read
+    def all(self): return self.jobs, self.number
+"""
+ADMIN = f"127.0.0.1:{PORT + 4}"
+
+
+@pytest.fixture
+def restart(tmp_path):
+    """Opens one of three members in this process, and closes its predecessor."""
+    members, opened = {f"n{n}": f"127.0.0.1:{PORT + n}" for n in (1, 2, 3)}, {}
+
+    def open_member(n, release, **options):
+        if n in opened:
+            opened[n].close()
+        opened[n] = fairlead.Replica(release.Jobs, tmp_path / f"n{n}", f"n{n}", members,
+                                     admin=f"127.0.0.1:{PORT + 3 + n}", **QUICK | options)
+        return opened[n].proxy
+
+    yield open_member
+    for replica in opened.values():
+        replica.close()
+
+
+def test_an_attribute_that_a_snapshot_lacks_keeps_its_first_value(open_one, caplog):
+    with open_one(with_attributes({}), admin=ADMIN) as store:
+        store.run("")
+        take_snapshot(ADMIN)
+    for first, expected in [(1000, 1001), (5000, 1002)]:
+        with open_one(with_attributes({"number": first})) as store:
+            store.run(f"self.number += 1; assert self.number == {expected}")
+    assert "ERROR" not in caplog.text
+
+
+def test_a_standby_tells_its_callers_why(restart, tmp_path, caplog):
+    old, new = (module(JOBS.format("", code)) for code in ("", "self.number += 1"))
+    [restart(n, old) for n in (3, 2, 1)][-1].add(old.Job("a"))
+    jobs, client = restart(1, new, socket=tmp_path / "s"), fairlead.connect(new.Jobs, tmp_path / "s")
+    wait_for(lambda: fairlead.status(client, None).is_standing_by)
+    for call in (jobs.all.with_timeout(0.1), lambda: asyncio.run(jobs.all.with_timeout(0.1).aio())):
+        with pytest.raises(fairlead.RefusedError, match="stands by: the attribute number differs.*majority"):
+            call()
+    restart(2, new)
+    assert client.all() == ([new.Job("a")], 0) and not fairlead.status(client, None).is_standing_by
+    assert "ERROR" not in caplog.text
+
+
+def test_a_majority_that_lacked_a_field_copies_the_member_that_had_it(restart, caplog):
+    old, new = (module(JOBS.format(field, code)) for field, code in [("", ""), ("rank: int = 0", "id(0)")])
+    caplog.set_level("INFO")
+    jobs = {n: restart(n, new if n == 1 else old) for n in (1, 2, 3)}
+    jobs[1].add(job := new.Job("a", 5))
+    take_snapshot(ADMIN)
+    wait_for(lambda: caplog.text.count("saved a snapshot") >= 3)
+    jobs |= {n: restart(n, new) for n in (2, 3)}
+    wait_for(lambda: all(proxy.all() == ([job], 0) for proxy in jobs.values()))
+    assert "n1: quarantines" not in caplog.text and "stands by" not in caplog.text

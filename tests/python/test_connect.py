@@ -227,7 +227,7 @@ def test_bad_requests_get_an_error_and_never_reach_the_log(open_one, path, count
     for bad in [request(WRITE, call("unknown")), request(WRITE, call("add", 1, 2)), request(WRITE, call("add", x=1)),
                 request(WRITE, call("reach", 0)), request(READ, call("add")), request(LOCAL_READ, call("add")),
                 request(WRITE, call("__init__")), request(WRITE, b""), request(WRITE, call("add") + b"x"),
-                request(HELLO, b"Counter"), request(4, call("add")), REQUEST.pack(MAGIC, WRITE, 0, 0),
+                request(HELLO, b"Counter"), request(5, call("add")), REQUEST.pack(MAGIC, WRITE, 0, 0),
                 REQUEST.pack(MAGIC, WRITE, 1, 2**64 - 1), b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"]:
         assert answer(bad)[:5] == MAGIC + b"\1", bad
 

@@ -17,7 +17,10 @@
  * So they do for a machine in memory that gives checksums. Such a checksum has the version of its program in
  * id[1], and is compared only within that version. Checksums are not stored, so a restart forgets them.
  * From level 16 on, the `size` of a checksum is the last entry whose results have differed on its member.
- * That stays after the member has settled the difference, or it would count as a witness against others. */
+ * That stays after the member has settled the difference, or it would count as a witness against others.
+ *
+ * The version also counts a state's gaps (fl_output_set_gaps()). So states with gaps outvote no complete one,
+ * and one member with fewer gaps takes the place of the majority. */
 #include "host/snapshot/compare.h"
 
 #include "host/net/channel.h"
@@ -257,9 +260,36 @@ static const struct fl__snapshot_id *find_majority(const struct fl_node *node,
     return NULL;
 }
 
+/* Only a replica gives these bits of a version that meaning. */
+static bool has_fewer_gaps(const struct fl_node *node, const struct fl__snapshot_id *a,
+                           const struct fl__snapshot_id *b)
+{
+    return node->machine_report.watch && fl__compare_uses_checksums(node) && a->term == b->term &&
+           a->id[1] < b->id[1] && ((a->id[1] ^ b->id[1]) & ~((uint64_t)UINT8_MAX << FL__GAPS_SHIFT)) == 0;
+}
+
+/* The id with the fewest gaps among the members that can send their state; NULL: none has fewer than `own`.
+ * A lone voter always leads, and a leader cannot fetch a state. */
+static const struct fl__snapshot_id *find_more_complete(const struct fl_node *node,
+                                                        const struct fl__snapshot_id *own)
+{
+    const struct fl__snapshot_id *best = NULL;
+    if (fl__roster_voters(&node->roster) == 1 &&
+        fl__roster_is_voter(&node->roster, node->identity.incarnation))
+        return NULL;
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
+        const struct fl__slot *slot = &node->transport.slots[k];
+        const bool can_send = slot->used && slot->is_up && !slot->state.health.lacks_state;
+        const struct fl__snapshot_id *id = can_send ? find(ids_of(node, slot), own->index) : NULL;
+        best = id && has_fewer_gaps(node, id, best ? best : own) ? id : best;
+    }
+    return best;
+}
+
 struct fl__state_verdict fl__compare_take_verdict(struct fl_node *node, fl_index since)
 {
     const struct fl__snapshot_id *newest = NULL;
+    bool has_gaps = false;
     if (!node->snapshot_tasks->compare->has_news || node->roster.count == 0)
         return (struct fl__state_verdict){0};
     node->snapshot_tasks->compare->has_news = false;
@@ -268,8 +298,10 @@ struct fl__state_verdict fl__compare_take_verdict(struct fl_node *node, fl_index
         if (own->index <= (newest ? newest->index : 0) || own->index < since ||
             fl__fatal_is_void(node, own->index))
             continue;
-        const struct fl__snapshot_id *id = find_majority(node, own);
+        const struct fl__snapshot_id *id = find_more_complete(node, own);
+        id = id ? id : find_majority(node, own);
         newest = id ? id : newest;
+        has_gaps = id ? has_fewer_gaps(node, id, own) : has_gaps;
     }
     if (!newest)
         return (struct fl__state_verdict){0};
@@ -278,7 +310,8 @@ struct fl__state_verdict fl__compare_take_verdict(struct fl_node *node, fl_index
         struct fl__slot *slot = &node->transport.slots[k];
         slot->replica->comparison.outvotes = holds(node, ids_of(node, slot), newest);
     }
-    return (struct fl__state_verdict){.index = newest->index, .is_outvoted = is_outvoted};
+    return (struct fl__state_verdict){
+        .index = newest->index, .is_outvoted = is_outvoted, .has_gaps = has_gaps};
 }
 
 /* In any comparison since the results differed, because the member may have been repaired since. */
@@ -313,7 +346,7 @@ struct fl__result_poll fl__compare_poll_results(const struct fl_node *node, fl_i
         poll.has_dissent |= slot->used && has_dissented(node, slot);
         if (!id || id->term != own->term)
             continue;
-        const bool has_matched = id->size < node->machine_report.differs;
+        const bool has_matched = id->size < node->machine_report.differs && !has_fewer_gaps(node, own, id);
         (has_matched ? matches : differs)[fl__roster_place(&node->roster, slot->member.id)] = 1;
         voters += fl__roster_is_voter(&node->roster, slot->member.id);
         alike += fl__roster_is_voter(&node->roster, slot->member.id) && is_same_state(node, id, own);

@@ -10,6 +10,8 @@
 
 #include "log/log.h"
 
+#define FL__GAPS_SHIFT 48 /* From this bit on, the version of a replica's checksum counts its gaps. */
+
 struct fl__frame;
 struct fl__slot;
 
@@ -31,6 +33,7 @@ fl_time_us fl__compare_look(struct fl_node *node);       /* Once a turn; returns
 struct fl__state_verdict {
     fl_index index; /* 0: there is no verdict, or no id has come since the last one. */
     bool is_outvoted;
+    bool has_gaps; /* It is outvoted by a state with fewer gaps, which needs no majority. */
 };
 
 /* Judges by the newest entry from `since` on for which this node has an id, and a majority of all voters

@@ -21,15 +21,18 @@
 
 /* ---------------------------------------------------------------------------------------------- beginning */
 
-static void begin(struct fl_node *node, fl_index index)
+static void begin(struct fl_node *node, fl_index index, bool has_gaps)
 {
     struct fl__quarantine *quarantine = &node->snapshots.quarantine;
     quarantine->outvoted = index;
     quarantine->better_seen_at = fl__node_now(node);
     fl__tell(
-        node, FL_LOG_ERROR, &(struct fl_node_event){.kind = FL_NODE_OUTVOTED, .index = index},
-        "quarantines its state, which differs from that of a majority after entry %" PRIu64 ": %s", index,
-        node->options.replace_outvoted_state
+        node, has_gaps ? FL_LOG_WARN : FL_LOG_ERROR,
+        &(struct fl_node_event){.kind = FL_NODE_OUTVOTED, .index = index},
+        "quarantines its state, which %s after entry %" PRIu64 ": %s",
+        has_gaps ? "may lack the values of a new field" : "differs from that of a majority", index,
+        has_gaps ? "it answers no client until it has copied the state of a member that had the field"
+        : node->options.replace_outvoted_state
             ? "it answers no client until it has fetched the majority's state"
             : "it sends that state to no member, but still answers from it; fl_node_resync() replaces it");
 }
@@ -39,7 +42,7 @@ int fl__quarantine_open(struct fl_node *node, struct fl_error_report *report)
     const int result = fl__quarantine_record_find(node->io, node->directory, node->identity.incarnation,
                                                   &node->snapshot_tasks->quarantine_record.index, report);
     if (result == FL_OK && node->snapshot_tasks->quarantine_record.index != 0)
-        begin(node, node->snapshot_tasks->quarantine_record.index);
+        begin(node, node->snapshot_tasks->quarantine_record.index, false);
     return result;
 }
 
@@ -66,7 +69,7 @@ static void follow_verdict(struct fl_node *node, struct fl__quarantine *quaranti
     if (quarantine->outvoted != 0) {
         quarantine->cleared = verdict.is_outvoted ? 0 : verdict.index;
     } else if (verdict.is_outvoted) {
-        begin(node, verdict.index);
+        begin(node, verdict.index, verdict.has_gaps);
         if (fl__node_is_set_aside(node))
             end_requests(node);
     }

@@ -139,6 +139,36 @@ TEST(test_a_majority_reports_an_overruled_caller_whose_state_it_cannot_compare)
     faulty_end();
 }
 
+static bool (*plain_save)(void *state, struct fl_output *out);
+
+/* The value 1 comes only from the program that lacks the field. */
+static bool save_with_gaps(void *state, struct fl_output *out)
+{
+    fl_output_set_gaps(out, ((const struct faulty_state *)state)->value == 1);
+    return plain_save(state, out);
+}
+
+TEST(test_a_majority_with_gaps_outvotes_neither_the_state_nor_the_results_of_a_complete_member)
+{
+    faulty_begin(PORT, 1, 3);
+    plain_save = faulty[0].application.save;
+    faulty[0].step = 5;
+    for (int n = 0; n < 3; n++) {
+        faulty[n].application.stops_if_results_differ = faulty[n].application.is_canonical = true;
+        faulty[n].application.save = save_with_gaps;
+        faulty_start(n);
+    }
+    for (int n = 0; n < 3; n++)
+        assert_int_equal(faulty_read(n), 0);
+    assert_int_equal(faulty_write(1), 1);
+    for (int n = 1; n < 3; n++)
+        AWAIT(has_logged(n, "ends the quarantine") || has_logged(0, "has stopped"));
+    assert_false(has_logged(0, "has stopped") || has_logged(0, "quarantines"));
+    for (int n = 0; n < 3; n++)
+        assert_int_equal(faulty_read(n), 5);
+    faulty_end();
+}
+
 TEST(test_a_slow_replay_gets_an_early_snapshot_that_leaves_the_older_one_and_its_log)
 {
     begin(1, true, true);
