@@ -40,8 +40,7 @@ static void describe_cut(struct fl_node *node, const struct fl__release_census *
         out->awaits, sizeof out->awaits,
         "No checkpoint has the writes from entry %" PRIu64 " on, which callers may have seen. %s. Or let the "
         "new build run them again, which can change acknowledged data%s: fairlead skip %" PRIu64 " --accept",
-        out->cut_at, remedy, node->options.admin ? "" : "; first restart with the option `admin`, for --node",
-        out->cut_at);
+        out->cut_at, remedy, node->client[0] ? "" : ", and needs the option `admin`", out->cut_at);
 }
 
 static void describe_rollout(struct fl_node *node)
