@@ -83,13 +83,16 @@ def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[st
     call of a later version, and so does Machine below level 16. So the caller need not know the level.
     The notes of _field_notes.py may follow the bytes in their list. Version 0.9.0 ignores them.
     """
-    call, names = [name, since, list(args), kwargs], ("", "", f"{name}(): args", f"{name}(): kwargs")
+    call, form = [name, since, list(args), kwargs], 1
     try:
-        if encoded := _native.encode(call, classes, 1, DEPTH_MAX[1], 0, []):
-            return encoded[0]
-    except TypeError:
-        encode_with_checksum(call, "", classes, 1, names=names)
-    data = encode_with_checksum(call, "", classes, names=names).data
+        while not (encoded := _native.encode(call, classes, form, DEPTH_MAX[form], 0, [])):
+            form += 1
+    except TypeError:  # The slow way names the culprit.
+        encode_with_checksum(call, "", classes, form, names=("", "", f"{name}(): args", f"{name}(): kwargs"))
+        raise
+    data = encoded[0]
+    if form == 1:
+        return data
     return encode([name, _WRAPPED + since, [data, bytes(classes.notes)] if classes.notes else [data], {}], "", form=1)
 
 

@@ -8,6 +8,7 @@ import logging
 import os
 import threading
 import time
+import zlib
 from collections.abc import Callable, Mapping, MutableMapping, Sequence
 from concurrent.futures import Future
 from pathlib import Path
@@ -70,7 +71,7 @@ class Replica(Generic[T]):
                  never_bootstraps: bool = False, learner: bool = False, args: Sequence[object] = (),
                  kwargs: Mapping[str, object] | None = None, socket: PathText | None = None,
                  socket_group: str | int | None = None, open_timeout: float = 10.0, never_polls: bool = False,
-                 release: str | None = None) -> None:
+                 release: str | None = None, build: str | None = None) -> None:
         if not inspect.isbuiltin(threading.get_ident):
             raise OpenError("Replica() needs real threads, which gevent or eventlet has replaced. Run the member with "
                             "`python -m fairlead`, without monkey patching, and call it with fairlead.connect()")
@@ -94,7 +95,7 @@ class Replica(Generic[T]):
         version = max(check_version("version", version), *(method.since for method in machine.methods.values()))
         members = _list_members(members)
         for option, text in {"name": name, "admin": admin, "listen": listen, "application": application,
-                             "release": release}.items():
+                             "release": release, "build": build}.items():
             if not isinstance(text, str | None):
                 raise TypeError(f"`{option}` must be a str, not {text!r}")
         Path(directory).parent.mkdir(parents=True, exist_ok=True)
@@ -106,7 +107,7 @@ class Replica(Generic[T]):
         self._is_closing = False
         self._closed = threading.Event()
         self._opened: Future[Connection] = Future()
-        build = build_of(cls)
+        build = build or build_of(cls)
         options = ((application, version, machine.state.checksum_format, stops_if_results_differ,
                     bool(machine.timer_methods)),
                    (self._lines, 3 if self._log.isEnabledFor(logging.DEBUG) else 2),
@@ -116,7 +117,7 @@ class Replica(Generic[T]):
                    tuple(map(os.fsencode, tls or ("", "", ""))),
                    (queue_size_max, to_microseconds("election_timeout", election_timeout),
                     0 if bootstrap_delay is None else to_microseconds("bootstrap_delay", bootstrap_delay),
-                    log_size_max, int(build[:8], 16) + version))
+                    log_size_max, zlib.crc32(build.encode()) + version))
         self._thread = threading.Thread(target=self._run, args=options, name=f"fairlead-{name}", daemon=True)
         self._thread.start()
         try:
@@ -140,7 +141,9 @@ class Replica(Generic[T]):
         if code:
             self._forward_log(0)
             self._machine = self._make_machine()  # The attempt may have loaded a state.
-            raise OpenError(os.fsdecode(cause), _native.describe(code)[0])
+            if (name := _native.describe(code)[0]) == "FL_ECLUSTER":
+                cause += b"\n  or     if you have renamed the class, pass its old name as the option `application`"
+            raise OpenError(os.fsdecode(cause), name)
         if first_state.warning:
             self._log.warning("%s", first_state.warning)
         return handle

@@ -205,12 +205,12 @@ def test_an_attribute_that_a_snapshot_lacks_keeps_its_first_value(open_one, capl
 def test_a_standby_tells_its_callers_why(restart, tmp_path, caplog):
     old, new = (module(JOBS.format("", code)) for code in ("", "self.number += 1"))
     [restart(n, old) for n in (3, 2, 1)][-1].add(old.Job("a"))
-    jobs, client = restart(1, new, socket=tmp_path / "s"), fairlead.connect(new.Jobs, tmp_path / "s")
+    jobs, client = restart(1, new, socket=tmp_path / "s", build="2"), fairlead.connect(new.Jobs, tmp_path / "s")
     wait_for(lambda: fairlead.status(client, None).is_standing_by)
     for call in (jobs.all.with_timeout(0.1), lambda: asyncio.run(jobs.all.with_timeout(0.1).aio())):
         with pytest.raises(fairlead.RefusedError, match="stands by: the attribute number differs.*majority"):
             call()
-    restart(2, new)
+    restart(2, module(JOBS.format("", "self.number -= -1")), build="2")  # The option replaces its other source.
     assert client.all() == ([new.Job("a")], 0) and not fairlead.status(client, None).is_standing_by
     assert "ERROR" not in caplog.text
 
