@@ -37,7 +37,7 @@ TEST(test_no_release_rewrites_what_a_caller_has_seen)
 {
     struct fl_sim_result reached = {0};
     for (uint64_t k = 0;
-         k < seeds_count(120, 600) || (k < seeds_to_search(RUNS_MAX) && find_missing(&reached)); k++)
+         k < seeds_count(200, 600) || (k < seeds_to_search(RUNS_MAX) && find_missing(&reached)); k++)
         run(FL_SIM_RELEASES, k + 1, &reached);
     if (!seeds_are_brief() && find_missing(&reached))
         fail_msg("never: %s", find_missing(&reached));
