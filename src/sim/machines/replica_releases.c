@@ -122,7 +122,7 @@ void fl__releases_open(const struct fl__replica_state *state)
     host->was_judged = fl__release_record_find(&node->release.record, host->dispatcher->build.id) != NULL;
     host->opened = node->release.record.opened;
     host->has_evidence = false;
-    if (is_hurt(state->member) || state->build->cannot_load ||
+    if (is_hurt(state->member) ||
         (host->damaged != 0 && host->damaged == hash_checkpoint(state->member->disk, &size)))
         return;
     fl__wal_snapshots(node->wal, kept);
@@ -171,6 +171,9 @@ void fl__releases_check(struct fl__replica_state *state)
         fl__mark(history->life->result,
                  release->mode == FL__RELEASE_RUNS ? FL__MARK_BUILD_SWITCHED : FL__MARK_BUILD_STOOD_BY);
     state->is_blind = release->mode == FL__RELEASE_UNADMITTED && !host->has_evidence && !releases->is_named;
+    /* Local reads may have seen that replay, so it keeps a cut from being automatic. */
+    releases->may_need_operator |= state->is_blind && build->logic != releases->serving->logic &&
+                                   release->written > release->checkpoint.id.index;
     build->was_blind |= !host->has_evidence && !releases->is_named && !host->was_judged;
     if (release->mode == FL__RELEASE_RUNS && release->record.opened > releases->opened) {
         releases->opened = release->record.opened;

@@ -154,7 +154,8 @@ static uint64_t seed;
 
 static void note_stop(void *has_stopped, const struct fl_sim_event *event)
 {
-    *(bool *)has_stopped |= strstr(event->text, "is out of service: memory ran out") != NULL;
+    *(bool *)has_stopped |= strstr(event->text, "is out of service: memory ran out") ||
+                            strstr(event->text, ": memory ran out while it was applied");
 }
 
 /* A node that has stopped for want of memory is no failure of the others, but they may be too few; nor is the
