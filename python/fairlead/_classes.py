@@ -53,6 +53,13 @@ def _enum_class(cls: Any, name: str) -> StoredClass:
         operator.or_, map(member, parts[1]), cls(parts[0])), cls)
 
 
+def old_names(cls: type) -> dict[str, str | None]:
+    """Each with its new name. An enum keeps its old names as aliases."""
+    if issubclass(cls, enum.Enum):
+        return {old: member._name_ for old, member in cls.__members__.items() if old != member._name_}
+    return getattr(cls, "__fairlead_renamed__", {})
+
+
 def _stored_class(cls: Any, save: Any, load: Any, name: str | None, on_unknown: Callable[[str], None]) -> StoredClass:
     name = name or cls.__qualname__.rpartition("<locals>.")[2]
     if save and load:
@@ -169,7 +176,9 @@ class Classes(dict[type | str, StoredClass]):
                         f"{name if is_simple else f'fairlead.Stored({name}, save, load)'} {REMEDY}")
 
     def layout(self) -> dict[str, set[str]]:
-        return {stored.name: set(stored.layout) for stored in self.values() if stored.layout}
+        """A record's fields, and another class's old names, because a rename changes the checksum of its objects."""
+        return {stored.name: names for stored in self.values()
+                if (names := set(stored.layout or old_names(stored.cls)))}
 
     def _save_defaults(self, table: collections.defaultdict[Any, Any]) -> list[Any]:
         """The factory is None, the name of a class, or a list of the one value that it returns."""

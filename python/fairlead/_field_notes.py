@@ -14,7 +14,7 @@ from collections.abc import Collection
 from typing import Any
 
 from . import _codec
-from ._classes import Classes
+from ._classes import Classes, old_names
 from ._library_types import StoredClass
 from ._records import Constant, fields_of
 
@@ -31,12 +31,8 @@ def _note(classes: Classes, *fact: object) -> bytes:
 
 
 def _notes_of(stored: StoredClass, classes: Classes) -> list[bytes]:
-    if issubclass(stored.cls, enum.Enum):
-        return [_note(classes, stored.name, member._name_, WAS, old) for old, member in stored.cls.__members__.items()
-                if old != member._name_]
     fields = stored.layout and fields_of(stored.cls) or {}
-    renamed = getattr(stored.cls, "__fairlead_renamed__", {}) if fields else {}
-    return [_note(classes, stored.name, new, WAS, old) for old, new in renamed.items() if new in fields] + [
+    return [_note(classes, stored.name, new, WAS, old) for old, new in old_names(stored.cls).items() if new] + [
         _note(classes, stored.name, name, IS, default(None)) for name, default in fields.items()
         if type(default) is Constant]
 
@@ -71,7 +67,7 @@ class _Translator(Classes):
     def _load(self, name: str, content: Any, raw: Any) -> None:
         own = self._classes.get(name)
         if own and own.layout:
-            known = (*own.layout, *getattr(own.cls, "__fairlead_renamed__", ()))
+            known = (*own.layout, *old_names(own.cls))
             content = {old: value for new, value in content.items() if (old := self._own_name(name, new, known))
                        in known or _note(self, name, new, IS, value) not in self._notes}
         elif own and issubclass(own.cls, enum.Enum):

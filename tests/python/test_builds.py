@@ -123,6 +123,7 @@ def test_an_older_member_reads_a_renamed_member_of_an_enum(kind):
     older, newer = Machine(holder(old)), Machine(holder(new))
     apply(older, newer, new.SMALL, new.BIG)
     assert older.state.instance.data == [old.SMALL, old.LARGE] and "do not fit" in apply(older, newer, new.HUGE)
+    assert older.state.checksum_format != newer.state.checksum_format  # They store the member under different names.
 
 
 def test_a_note_runs_no_factory_with_side_effects():

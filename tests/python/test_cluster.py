@@ -188,11 +188,18 @@ def test_an_entry_for_which_no_member_has_memory_can_be_skipped(cluster):
     assert [cluster[n].ok("count") for n in (1, 2, 3)] == [3, 3, 3]
 
 
+def kill_before_checkpoints(cluster):
+    """From a checkpoint, a faulty build would take over the state. Whether one exists yet is a matter of timing."""
+    cluster.close()
+    for path in cluster.directory.glob("n?/fairlead-checkpoint"):
+        path.unlink()
+
+
 def test_an_acknowledged_write_that_fails_in_a_replay_is_not_skipped_without_force(cluster):
     cluster.start_all(cls="Careless")
     cluster[1].ok("clear")
     cluster[1].ok("append", "later")
-    cluster.close()
+    kill_before_checkpoints(cluster)
     for n in (1, 2, 3):
         cluster.start(n, "Ledger")
     entries = [stopped_at(member)[0] for member in cluster.values()]
@@ -227,13 +234,16 @@ def test_a_replay_that_raises_serves_nothing_and_a_corrected_class_has_all_write
         cluster[1].ok("append", "kept")
     for n in (1, 2, 3):
         count = cluster[n].ok("count")
+    kill_before_checkpoints(cluster)
     for n in (1, 2, 3):
         cluster.start(n, "Faulty")
     for n in (1, 2, 3):
-        wait_for(lambda: cluster[n].says("that the caller got: append() raised KeyError: 'normalize'"))
+        wait_for(lambda: cluster[n].says("has other results: append() raised KeyError: 'normalize'"))
         assert cluster[n].call("count", timeout=0.3)[0] == "RefusedError"
-    for n in (1, 2, 3):
-        cluster.start(n, "Reworded")
+    for n, cls in enumerate(["Reworded", "Reworded", "Ledger"], 1):  # Only the first build may run the old writes.
+        cluster.start(n, cls)
+    assert cluster[1].ok("count") == count
+    cluster.start(3, "Reworded")
     assert [cluster[n].ok("count") for n in (1, 2, 3)] == [count] * 3
     assert not cluster[1].says("has computed other results")
 
@@ -271,9 +281,10 @@ def test_a_recovered_member_still_stops_at_a_faulty_replay(cluster):
     for _ in range(2):
         cluster[1].ok("append", "kept")
     count = cluster[1].ok("count")
-    cluster.close()
+    kill_before_checkpoints(cluster)
     program("recover", "--dir", cluster.directory / "n1", "--yes")
     cluster.start(1, "Faulty")
-    wait_for(lambda: cluster[1].says("has stopped at entry"))
+    wait_for(lambda: cluster[1].says("has other results: append() raised KeyError"))
+    assert cluster[1].call("count", timeout=0.3)[0] == "RefusedError"
     cluster.start(1)
     assert cluster[1].ok("count") == count
