@@ -16,6 +16,11 @@ from support import PATIENCE, program, status, take_snapshot, wait_for
 PORT = 24200
 
 
+def reports_difference(member):
+    """The advice for a build without a verdict has the word "differently"."""
+    return re.search("differ(?!ently)|quarantine|stands by", member.log.read_text())
+
+
 class Clients:
     """Nine threads that write and read on all members. They check each result against the final state."""
 
@@ -67,7 +72,7 @@ class Clients:
         ours = [entry for entry in entries if entry[0].isdigit()]
         assert len(ours) == len(set(ours))
         assert set(ours) <= self.applied.keys() | self.unknown
-        assert not any(member.says("differ") or member.says("quarantine") for member in self.cluster.values())
+        assert not any(map(reports_difference, self.cluster.values()))
 
 
 def test_no_result_is_wrong_while_members_are_killed_paused_and_replaced(cluster):
@@ -124,7 +129,7 @@ def test_a_rollback_before_the_first_new_call_leaves_equal_states(cluster):
         cluster[1].ok("append", cls)
         take_snapshot(cluster.admin(1))
     take_snapshot(cluster.admin(1))
-    assert not any(member.says("differ") for member in cluster.values())
+    assert not any(map(reports_difference, cluster.values()))
 
 
 def test_the_members_of_a_backup_do_not_hold_back_the_version_of_the_restored_cluster(cluster):
@@ -152,6 +157,7 @@ def stopped_at(member):
 def test_a_member_stops_at_a_call_that_its_class_lacks_until_it_is_upgraded(cluster, call, why):
     cluster.start_all(cls="Careless")
     cluster.start(3, "Ledger")
+    cluster[3].ok("count")  # Before its build is admitted, the call would make it stand by instead.
     cluster[1].ok(*call)
     assert why in stopped_at(cluster[3])[1]
     assert cluster[3].call("count", timeout=0.2)[0] == "RefusedError"
@@ -237,8 +243,9 @@ def test_a_replay_that_raises_serves_nothing_and_a_corrected_class_has_all_write
     kill_before_checkpoints(cluster)
     for n in (1, 2, 3):
         cluster.start(n, "Faulty")
+    wait_for(lambda: any(one.says("other results: append() raised KeyError: 'normalize'") for one in cluster.values()))
     for n in (1, 2, 3):
-        wait_for(lambda: cluster[n].says("has other results: append() raised KeyError: 'normalize'"))
+        wait_for(lambda: cluster[n].says("stands by"))
         assert cluster[n].call("count", timeout=0.3)[0] == "RefusedError"
     for n, cls in enumerate(["Reworded", "Reworded", "Ledger"], 1):  # Only the first build may run the old writes.
         cluster.start(n, cls)
