@@ -297,6 +297,17 @@ static bool survey(const struct fl_batch *batch, struct fl__batch_task *task)
     return true;
 }
 
+/* A configuration takes long to decode, so that is done only when it has changed. */
+static const struct fl__member_ids *find_members(struct fl__dispatcher *dispatcher, struct fl_batch *batch)
+{
+    const struct fl__entry *configuration = fl__batch_node(batch)->snapshots.configuration;
+    const fl_index index = configuration ? configuration->index : 0;
+    if (index == 0 || index != dispatcher->members_index)
+        dispatcher->members.count = fl__batch_members_before(batch, dispatcher->members.ids);
+    dispatcher->members_index = index;
+    return &dispatcher->members;
+}
+
 static void on_batch(void *state, struct fl_batch *batch)
 {
     struct fl__dispatcher *dispatcher = state;
@@ -310,7 +321,7 @@ static void on_batch(void *state, struct fl_batch *batch)
     struct fl__batch_task *task = batch_at(dispatcher, dispatcher->batch_count++);
     next.task.owner = task;
     next.task.run = run_batch;
-    next.members.count = fl__batch_members_before(batch, next.members.ids);
+    next.members = *find_members(dispatcher, batch);
     next.is_unreadable = next.is_done = is_unreadable;
     batch->owner = dispatcher;
     fl__dispatcher_lock(dispatcher);

@@ -99,6 +99,8 @@ struct fl__dispatcher {
     bool has_notice;                   /* The node's status must be read again. */
     uint32_t first_batch, batch_count; /* The open ones in `batches`. */
     struct fl__transfer *loading;
+    struct fl__member_ids members; /* Of the committed configuration at `members_index`. */
+    fl_index members_index;
 
     /* The applier's. */
     struct fl__sessions sessions;
