@@ -4,7 +4,7 @@ BUILD = cmake --build build -j$(JOBS)
 
 .DEFAULT_GOAL = all
 BENCHMARKS = $(addprefix bench-,timed counted server distance failover degraded polling tls types feed snapshot sqlite save library waiting python \
-        groups members core memory repair lua work costs)
+        releases groups members core memory repair lua work costs)
 .PHONY: all run figures test test-all unit seeds test-long asan tsan fuzz mutants proof check check-long bench $(BENCHMARKS) \
         amalgamation optimized deb test-deb static test-static install uninstall clean
 

@@ -1,6 +1,6 @@
 """costs.py FOLDER PORT LOADS NAME... - counts instructions for costs.sh, which explains the loads and the output.
 
-Each NAME is a build, whose programs are FOLDER/NAME.fairlead and FOLDER/NAME.replica. The first one is judged."""
+Each NAME is a build, whose programs are FOLDER/NAME.fairlead, .replica and .python. The first one is judged."""
 import contextlib
 import os
 import re
@@ -15,7 +15,8 @@ from pathlib import Path
 
 FOLDER, PORT = Path(sys.argv[1]), int(sys.argv[2])
 MORE_MAX_PERCENT = 5
-CLIENTS, KEYS, BATCHES, REPLICA_WRITES, WAIT_MAX_S = 50, 1000, 100, 200, 120
+CLIENTS, KEYS, BATCHES, WAIT_MAX_S = 50, 1000, 100, 600
+REPLICA_WRITES = {"replica": 200, "build": 10000, "python": 10000}  # 10,000 take a few seconds on costs_clock.c.
 # Callgrind counts `rep stosb` and `rep movsb` once for each byte, so the C library must do without them.
 ENVIRONMENT = {"PATH": os.environ["PATH"], "LD_PRELOAD": str(FOLDER / "clock.so"), "GLIBC_TUNABLES":
                "glibc.cpu.x86_rep_stosb_threshold=0x40000000:glibc.cpu.x86_rep_movsb_threshold=0x40000000"}
@@ -72,7 +73,8 @@ class Counted:
         with (folder / "log").open("w") as log:
             self.child = subprocess.Popen(
                 ["valgrind", "--tool=callgrind", "--compress-strings=no", f"--callgrind-out-file={folder}/dump",
-                 *command], stdout=log, stderr=log, env=ENVIRONMENT)
+                 *command], stdout=log, stderr=log,
+                env=ENVIRONMENT | {"PYTHONPATH": f"{FOLDER}/{name}.python", "PYTHONHASHSEED": "1"})
 
     def has_ended(self) -> bool:
         if self.child.poll():
@@ -150,17 +152,20 @@ def count_server(name: str, loads: list[str]) -> Iterator[tuple[str, float]]:
             yield load, node.keep_dump(load) / commands
 
 
-def count_replica(name: str) -> float:
-    with counted(name, lambda data: [f"{FOLDER}/{name}.replica", data, str(PORT), str(REPLICA_WRITES)]) as replica:
+def count_replica(name: str, load: str) -> float:
+    writes, program = REPLICA_WRITES[load], [f"{FOLDER}/{name}.replica"]
+    if load == "python":
+        program = ["--instr-atstart=no", "/usr/bin/python3", str(Path(__file__).with_name("python_costs.py"))]
+    build = ["first"] if load == "build" else []
+    with counted(name, lambda data: [*program, data, str(PORT), str(writes), *build]) as replica:
         wait_until(replica.has_ended, 0.1, "the replica still writes")
-        return replica.keep_dump("replica") / REPLICA_WRITES
+        return replica.keep_dump(load) / writes
 
 
 def count(name: str, loads: list[str]) -> dict[str, float]:
-    of_server = [load for load in loads if load != "replica"]
+    of_server = [load for load in loads if load in SERVER_LOADS]
     counts = dict(count_server(name, of_server)) if of_server else {}
-    if "replica" in loads:
-        counts["replica"] = count_replica(name)
+    counts |= {load: count_replica(name, load) for load in loads if load in REPLICA_WRITES}
     for load in loads:
         print(f"{name}.{load} {counts[load]:.0f} instructions", flush=True)
     return counts
@@ -168,8 +173,9 @@ def count(name: str, loads: list[str]) -> dict[str, float]:
 
 def main() -> None:
     loads = sys.argv[3].split()
-    if unknown := set(loads) - {"replica", *SERVER_LOADS}:
-        sys.exit(f"error: BENCH_LOADS has {unknown.pop()}; the loads are {' '.join(SERVER_LOADS)} replica")
+    known = [*SERVER_LOADS, *REPLICA_WRITES]
+    if unknown := set(loads) - set(known):
+        sys.exit(f"error: BENCH_LOADS has {unknown.pop()}; the loads are {' '.join(known)}")
     # On one core, and without preemption at a wake-up, the threads of a program run in the same order each time.
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))

@@ -6,11 +6,15 @@
  *
  * The signal SIGRTMAX - 1 makes callgrind write its counts. valgrind keeps the highest signal for itself. */
 #include <errno.h>
+#include <linux/prctl.h>
+#include <linux/seccomp.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <sys/epoll.h>
+#include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
 #include <valgrind/callgrind.h>
 
 enum { READING_NS = 50, WAIT_NS = 100000, IDLE_MS = 200, MS_NS = 1000000, SECOND_NS = 1000000000 };
@@ -28,6 +32,20 @@ static void dump_counts(int number)
 __attribute__((constructor)) static void handle_signal(void)
 {
     signal(SIGRTMAX - 1, dump_counts);
+}
+
+/* For a program that callgrind has started without instrumentation. */
+void begin_counting(void)
+{
+    CALLGRIND_START_INSTRUMENTATION;
+}
+
+/* valgrind cannot run io_uring. A replica does without it if it believes that it has a seccomp filter. */
+int prctl(int option, long second, long third, long fourth, long fifth)
+{
+    if (option == PR_GET_SECCOMP)
+        return SECCOMP_MODE_FILTER;
+    return (int)syscall(SYS_prctl, option, second, third, fourth, fifth);
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time)

@@ -1,18 +1,10 @@
-/* costs_replica.c - writes of a replica with one member, for costs.py: costs_replica DIRECTORY PORT COUNT.
+/* costs_replica.c - writes of a lone replica, for costs.py: costs_replica DIRECTORY PORT COUNT [BUILD].
  *
  * It makes COUNT blocking writes of 256 bytes to warm up, and lets callgrind count as many more. */
 #include <fairlead/replica.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <valgrind/callgrind.h>
-
-/* valgrind cannot run io_uring. The linker's --wrap puts this in place of fl_io_uring_create(). */
-int __wrap_fl_io_uring_create(struct fl_io **out);
-int __wrap_fl_io_uring_create(struct fl_io **out)
-{
-    *out = NULL;
-    return FL_EINVAL;
-}
 
 static void apply(void *state, const struct fl_command *command, struct fl_output *result)
 {
@@ -59,11 +51,15 @@ int main(int count, char **words)
     struct fl_replica *replica;
     struct fl_error_report report;
     char members[64];
-    check(count == 4 ? FL_OK : FL_EINVAL, "the arguments are DIRECTORY PORT COUNT");
+    check(count == 4 || count == 5 ? FL_OK : FL_EINVAL, "the arguments are DIRECTORY PORT COUNT [BUILD]");
     snprintf(members, sizeof members, "n1=127.0.0.1:%s", words[2]);
-    const struct fl_replica_options options = {.directory = words[1], .name = "n1", .members = members};
-    const struct fl_application application = {
+    struct fl_replica_options options = {.directory = words[1], .name = "n1", .members = members};
+    struct fl_application application = {
         .name = "costs", .apply = apply, .query = query, .save = save, .load = load};
+    application.is_canonical = count == 5;
+#ifndef LACKS_TRIALS
+    options.build = words[4];
+#endif
     check(fl_replica_open(&replica, &options, &application, &report), report.text);
     write_commands(replica, strtol(words[3], NULL, 10));
     CALLGRIND_ZERO_STATS;
