@@ -49,6 +49,7 @@ void fl__releases_restore(struct fl__replica_history *history)
     releases->restarts_left = UINT32_MAX;
     releases->serving = releases->target;
     releases->opened = 0;
+    releases->inherited = history->returned;
     history->prices.told = fl__prices_rewind(&history->prices, history->prices.told, history->returned);
 }
 
@@ -349,7 +350,8 @@ void fl__releases_act(struct fl__replica_history *history)
         fl__life_fail(life, "release", "release: long after the last restart, a member does not serve");
     else if (!may_step || continue_rollout(history))
         return;
-    else if (has_faults && history->prices.told != 0 && releases->build_count < FL__LOGICS_MAX - 1)
+    else if (has_faults && history->returned > releases->inherited &&
+             releases->build_count < FL__LOGICS_MAX - 1)
         begin_rollout(history);
     else if (!has_faults && all_serve)
         life->deploy_at = FL__NEVER;

@@ -46,6 +46,7 @@ struct fl__replica_releases {
     struct fl__sim_build builds[FL__LOGICS_MAX - 1], *target, *previous;
     struct fl__deployment hosts[FL__LIFE_NODES_MAX];
     uint32_t build_count;
+    uint64_t inherited; /* The position of the backup. Rollouts begin once a caller has seen a later one. */
     const struct fl__sim_build *serving; /* The first build of the latest release. */
     fl_index opened;                     /* The entry that has begun that release. */
     uint32_t restarts_left;              /* Until the rollback. */
