@@ -112,7 +112,10 @@ void fl__advice_look(struct fl_node *node)
     const int level = awaited == FL__AWAITS_LOAD || awaited == FL__AWAITS_OPERATOR ? FL_LOG_ERROR
                       : awaited == FL__AWAITS_STATE && tasks->has_stood_by         ? FL_LOG_INFO
                                                                                    : FL_LOG_WARN;
-    if (awaited != tasks->logged && node->release.mode == FL__RELEASE_STANDS_BY) {
+    const bool is_repeated =
+        out->cut_at != 0 && out->cut_at == tasks->logged_cut; /* As members come and go. */
+    tasks->logged_cut = out->cut_at != 0 ? out->cut_at : tasks->logged_cut;
+    if (awaited != tasks->logged && !is_repeated && node->release.mode == FL__RELEASE_STANDS_BY) {
         fl__say(&node->log, level, "stands by with the build %s: %s. %s", tasks->build.label,
                 out->verdict_detail, out->awaits);
         tasks->has_stood_by = true;

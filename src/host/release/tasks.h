@@ -90,6 +90,7 @@ struct fl__release_tasks {
     fl_time_us awaits_since; /* As a leader: since then it waits for the trials of further members. */
     bool awaits_trials;
     enum fl__awaited logged;
+    fl_index logged_cut;
     bool was_running, has_stood_by;
 };
 
