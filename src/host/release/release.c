@@ -64,7 +64,9 @@ static bool is_barred(const struct fl_node *node)
            (has_level(node) || may_raise);
 }
 
-/* An unadmitted build replays the log that it has started with. That serves local reads, and checks the
+/* Sets `limit` to the last write that this member may run, and tasks->asks.
+ *
+ * An unadmitted build replays the log that it has started with. That serves local reads, and checks the
  * results of the writes after the checkpoint. */
 static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
 {
@@ -215,7 +217,7 @@ void fl__release_look(struct fl_node *node)
     release->is_fetching &= release->mode == FL__RELEASE_STANDS_BY;
     if (release->mode == FL__RELEASE_STANDS_BY) {
         fl__standby_look(node);
-        fl__checkpoint_advance(node);
+        fl__checkpoint_advance(node); /* It may promote the file now. */
     }
     set_limits(node);
     tell(node);
@@ -297,8 +299,8 @@ bool fl__release_stop(struct fl_node *node)
         tasks->next_at = tasks->checkpoints.pause_us = 0;
         if (node->fatal.is_ruined && !node->machine_report.has_stopped &&
             node->fatal.crashes->reached > release->checkpoint.id.index) {
-            tasks->stop_at =
-                node->fatal.crashes->reached; /* A replay gives the state before the failed entry. */
+            /* A replay gives the state before the failed entry. */
+            tasks->stop_at = node->fatal.crashes->reached;
             tasks->replays_to_stop = true;
             fl__fatal_reload(node);
         }

@@ -19,8 +19,7 @@ static void end(struct fl_node *node, enum fl__verdict verdict, const char *deta
 {
     const struct fl__build *build = &node->release.tasks->build;
     struct fl__trial *trial = &node->release.tasks->trial;
-    const bool replays_writes =
-        node->release.record.opened == 0 && !trial->is_refused; /* Otherwise the member stands by. */
+    const bool replays_writes = node->release.record.opened == 0 && !trial->is_refused;
     trial->step = FL__TRIAL_OVER;
     trial->verdict = verdict;
     node->release.holds_offers = false;
@@ -38,7 +37,9 @@ static void end(struct fl_node *node, enum fl__verdict verdict, const char *deta
             &node->log, replays_writes ? FL_LOG_WARN : FL_LOG_INFO,
             "has no verdict on whether its build %s has changed the logic: %s%s", build->label, trial->detail,
             replays_writes
-                ? ". It replays its log with this build. If a write now behaves differently, stop before the next one, and set a new name in the option `release`"
+                ? ". It replays its log with this build. If a write now behaves differently, stop before the "
+                  "next one, delete the file " FL__CHECKPOINT_NAME ", and run the previous build again. Then "
+                  "give the change a new name, in the option `release`"
                 : "");
     else if (verdict != FL__VERDICT_CHANGED && build->id != 0)
         fl__say(&node->log, FL_LOG_INFO, "has the build %s%s", build->label,
