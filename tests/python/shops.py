@@ -18,7 +18,6 @@ from support import HERE, PATIENCE, QUICK, Member, program, status
 IS_LONG = os.environ.get("FL_TEST_LONG") == "1"
 CTRL_C, KILL = signal.SIGINT, signal.SIGKILL
 ORDER_PAUSE_S = POLL_PAUSE_S = 0.06
-FULL_LOAD_S = 1.5
 Edits = list[tuple[str, str]]  # A release: texts of shop.py, and their replacements.
 
 
@@ -94,7 +93,7 @@ class Shops(dict[int, ShopMember]):
         self.told: dict[str, Receipt] = {}
         self.unknown: set[str] = set()
         self.calls: list[tuple[float, float]] = []  # When each answered call began and ended.
-        self.is_loaded, self._step_began = False, 0.0
+        self.is_loaded, self.full_load_s, self._step_began = False, 1.5, 0.0
         self.pool = ThreadPoolExecutor(16)
         self._callers: list[Future[None]] = []
         self._starts, self._keys = itertools.count(1), itertools.count()
@@ -177,7 +176,8 @@ class Shops(dict[int, ShopMember]):
     def _keep_ordering(self, member: ShopMember) -> None:
         """If a step takes long, the load becomes lighter. Otherwise it would slow down a busy machine further."""
         for turn in itertools.takewhile(lambda _: self.is_loaded and not member.may_end, itertools.count()):
-            if time.monotonic() < self._step_began + FULL_LOAD_S or member.answers < member.goal or turn % 10 == 0:
+            is_full = time.monotonic() < self._step_began + self.full_load_s or member.answers < member.goal
+            if is_full or turn % 10 == 0:
                 self.order(member, 1 + member.answers % 5)
             time.sleep(ORDER_PAUSE_S)
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from shops import CTRL_C, IS_LONG, KILL, Edits, Shops, after, attribute, long_only, method, price
-from support import program
+from support import PATIENCE, program
 
 PORT = 24420
 COMMENT = after("COUNT_MAX = 4", "  # For each cart.")
@@ -62,6 +62,7 @@ def await_cut(shops: Shops) -> tuple[int, int]:
 @pytest.mark.parametrize("names", ["unnamed", "named"] if IS_LONG else ["unnamed"])
 def test_three_rolling_changes_of_the_price_change_no_order(shops: Shops, names: str, how: signal.Signals) -> None:
     """`pytest -s` shows the pauses."""
+    shops.full_load_s = PATIENCE
     shops.begin(release="10" if names == "named" else None)
     for value in (12, 15, 11):
         first = len(shops.calls) - 1
