@@ -38,15 +38,21 @@ def fill(users: Users, count: int, snapshot: list[str]) -> None:
             users.pay()
 
 
+def report(name: str, began: tuple[float, float]) -> None:
+    print(f"{name} {time.monotonic() - began[0]:.3f} s\n{name}.cpu {time.process_time() - began[1]:.3f} s")
+
+
 def main(directory: str, port: str, count: str, program: str = "") -> None:
-    admin, began = f"127.0.0.1:{int(port) + 1}", time.monotonic()
+    admin = f"127.0.0.1:{int(port) + 1}"
+    began = time.monotonic(), time.process_time()
     with fairlead.Replica(Users, directory, "n1", f"n1=127.0.0.1:{port}", admin=admin, timeout=300) as users:
         if program:
             fill(users, int(count), [program, "snapshot", "--node", admin])
             return
         assert users.pay() == (int(count), 2 * WRITES + BONUS), "earlier writes have changed"
-        answered = time.monotonic()
-    print(f"start {answered - began:.3f} s\nstop {time.monotonic() - answered:.3f} s")
+        report("start", began)
+        began = time.monotonic(), time.process_time()
+    report("stop", began)
     print(f"memory {resource.getrusage(resource.RUSAGE_SELF).ru_maxrss >> 10} MiB")
 
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 # releases.sh - the start and the stop of a Python member after an edit of its program: see python_release.py. Each run gets a copy of
 # the same data. The figures are medians of BENCH_ROUNDS (3), and their names are BUILD.RECORDS.start, .stop and .memory.
+# A name that ends with .cpu is the processor time of that step.
 #
 #   unchanged    the program that has written the data
 #   compatible   that program with another comment
