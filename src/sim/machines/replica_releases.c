@@ -132,7 +132,8 @@ void fl__releases_open(const struct fl__replica_state *state)
         fl__max(fl__prices_find_other(state, path), fl__prices_find_other(state, CHECKPOINT));
     const fl_index oldest =
         fl__max(fl__wal_compacted(node->wal), fl__max(node->release.since, node->release.record.base));
-    host->has_evidence = other > fl__max(kept[kept[1].index >= oldest].index, node->release.record.opened);
+    host->has_evidence = kept[0].index >= oldest &&
+                         other > fl__max(kept[kept[1].index >= oldest].index, node->release.record.opened);
 }
 
 /* From here on, members may report different states, and outvote each other. */
