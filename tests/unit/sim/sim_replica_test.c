@@ -100,7 +100,7 @@ TEST(test_repeated_snapshots_keep_no_member_in_doubt)
 /* A follower with waiting reads loads a snapshot, and no command follows at once. */
 TEST(test_waiting_reads_run_after_a_snapshot)
 {
-    expect_success(125);
+    expect_success(371);
 }
 
 /* The leader's callbacks take seconds, so the requests for its timer's entries time out. */
