@@ -12,7 +12,7 @@ enum fl__release_flag {
     FL__REPORT_CANNOT_LOAD = 8, /* Its load() has refused that state. */
     FL__REPORT_SETTLED = 16,    /* It will run and save no further write of the closed release. */
     FL__REPORT_PASSED = 32,     /* Its trial has passed. */
-    FL__REPORT_RUNS = 64,
+    FL__REPORT_RUNS = 64,       /* It is admitted, and has not stopped at an entry. */
 };
 
 /* It has no padding, so that memcmp() finds a change. */

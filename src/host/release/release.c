@@ -189,9 +189,10 @@ static void tell(struct fl_node *node)
         .build = tasks->build.id,
         .previous = tasks->trial.reference.build,
         .mode = node->release.mode,
-        .flags = (is_barred(node) ? FL__REPORT_CHANGED : 0u) | (tasks->asks ? FL__REPORT_ASKS : 0u) |
-                 (tasks->trial.verdict == FL__VERDICT_PASSED ? FL__REPORT_PASSED : 0u) |
-                 (node->release.mode == FL__RELEASE_RUNS ? FL__REPORT_RUNS : 0u),
+        .flags =
+            (is_barred(node) ? FL__REPORT_CHANGED : 0u) | (tasks->asks ? FL__REPORT_ASKS : 0u) |
+            (tasks->trial.verdict == FL__VERDICT_PASSED ? FL__REPORT_PASSED : 0u) |
+            (node->release.mode == FL__RELEASE_RUNS && node->fatal.halt.index == 0 ? FL__REPORT_RUNS : 0u),
         .accepted = tasks->accepted,
         .record = node->release.record.index};
     memcpy(report.label, tasks->build.label, sizeof report.label);
@@ -268,7 +269,9 @@ int fl__release_open(struct fl_node *node)
         node->found.commit = reference.id.index; /* So the trial needs no leader. */
     if (has_stamps && node->fatal.crashes->reached == 0 && node->found.commit > 0)
         node->fatal.crashes->is_stale = true;
-    tasks->first_commit = node->found.commit;
+    const fl_index agreed = node->fatal.crashes->agreement.agreed; /* The log's own commit index may lag. */
+    tasks->first_commit =
+        agreed > node->found.commit && agreed <= node->found.last ? agreed : node->found.commit;
     release->record = find_committed(node, node->found.commit)->release;
     tasks->has_run = reference.build == tasks->build.id && reference.id.index >= release->record.opened;
     release->latest = reference;

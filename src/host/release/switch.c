@@ -68,7 +68,7 @@ static bool admit(struct fl_node *node, const struct fl__release_report *report,
 static bool relabel(struct fl_node *node, const struct fl__release_report *report,
                     struct fl__release_record *next)
 {
-    if (report != &node->release.tasks->own || report->mode != FL__RELEASE_RUNS || report->build == 0 ||
+    if (report != &node->release.tasks->own || !(report->flags & FL__REPORT_RUNS) || report->build == 0 ||
         next->count == 0 || strcmp(next->label, report->label) == 0)
         return false;
     memcpy(next->label, report->label, sizeof next->label);
