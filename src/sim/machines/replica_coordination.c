@@ -4,6 +4,7 @@
 
 #include "host/node/host.h"
 #include "host/node/level.h"
+#include "host/node/reads.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/machines/replica_history.h"
@@ -49,6 +50,7 @@ void fl__coordination_open(struct fl__replica_state *state, const struct fl_node
     while (commit > 0 && history->positions[position].index > commit)
         position--;
     state->observer.least_position = position;
+    state->observer.must_catch_up = commit == 0;
 }
 
 static bool is_distrusted(const struct fl__replica_state *state)
@@ -161,8 +163,12 @@ static void check_status(struct fl__replica_state *state)
 
 void fl__coordination_check_process(struct fl__replica_state *state)
 {
-    const struct fl__replica_observer *observer = &state->observer;
+    struct fl__replica_observer *observer = &state->observer;
     check_status(state);
+    if (observer->dispatcher->node && fl__reads_is_ready(observer->dispatcher->node))
+        observer->must_catch_up = false;
+    if (observer->must_catch_up && observer->dispatcher->queries.is_visible)
+        fl__replica_state_fail(state, "visible", "a new member shows its state before it has caught up");
     if (observer->is_applier_idle && observer->dispatcher->queries.is_visible &&
         !observer->dispatcher->sessions.failure[0] && !have_waiting_reads_run(state))
         fl__replica_state_fail(state, "missed", "a waiting read has not run since the state has changed");

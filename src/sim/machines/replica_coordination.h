@@ -44,6 +44,7 @@ struct fl__replica_observer {
     fl_time_us work_at;      /* When the applier began its present work, on the world's clock, */
     bool was_distrusted;     /* and whether the state was quarantined or in doubt then. */
     bool is_applier_idle;    /* It has found no work, and was not woken since. */
+    bool must_catch_up;      /* It has started with an empty log, and has not been ready since. */
     uint64_t least_position; /* By the rule `visible`. */
     uint64_t query_time_us;  /* By the rule `clock`. */
     uint32_t waiting_count;  /* These reads may never end, so they are not in the member's call_count. */
