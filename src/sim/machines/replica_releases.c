@@ -284,7 +284,7 @@ static void rescue(struct fl__replica_history *history, const struct fl__life_no
     struct fl_sim_life *life = history->life;
     const struct fl__machine_report *advice = &member->node->machine_report;
     struct fl_error_report report;
-    if (!releases->may_need_operator)
+    if (!releases->may_need_operator && !history->programs.is_spoiled)
         fl__life_fail(life, "operator",
                       "operator: a cut needs the operator, although no fault has caused it");
     struct fl__sim_build *old = NULL;

@@ -6,7 +6,7 @@
  *
  *   verdict   No build stands by or counts as changed while it is compatible with all that may have served.
  *   operator  In a calm run, each restarted member passes the probe. No cut needs the operator there, unless
- *             all old members were killed, or changed logic has replayed unsaved writes unnoticed.
+ *             all old members were killed, or changed logic has run writes unnoticed.
  *   release   After the faults, the last rollout ends, and all members with a sound disk serve. The operator
  *             helps only if a member reports a cut: with the build that it names, or by accepting the cut. */
 #ifndef FL_SIM_MACHINES_REPLICA_RELEASES_H
