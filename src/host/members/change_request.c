@@ -28,6 +28,7 @@
 struct fl__changes {
     struct fl__change_request *requests; /* REQUESTS_MAX of them; NULL while there is none. */
     uint32_t count;
+    fl_time_us hands_over_at;     /* The earliest time for the next handover. */
     struct fl__probe *slow_probe; /* It has outlasted its request; NULL: there is none. */
 };
 
@@ -137,7 +138,12 @@ static void begin(struct fl_node *node, struct fl__change_request *request, stru
     uint32_t own = fl__roster_place(next, node->identity.incarnation);
     if (own < next->count && next->kinds[own] == FL_LEAVING) {
         request->hands_over = true;
+        if (node->now <
+            node->changes->hands_over_at) /* Another request removes the member that led meanwhile. */
+            return;
         fl__change_hand_over(node);
+        if (node->status.is_transferring)
+            node->changes->hands_over_at = node->now + node->options.election_timeout_us;
         return;
     }
     if (fl__level_append(node, next, FL__LEVEL_MEMBERS) == FL_OK)

@@ -67,7 +67,7 @@ static const char *find_cause(const struct fl_node *node)
 {
     const struct fl__release_state *release = &node->release;
     const struct fl__release_tasks *tasks = release->tasks;
-    if (tasks->trial.verdict == FL__VERDICT_CHANGED || tasks->trial.is_refused ||
+    if (tasks->trial.verdict == FL__BUILD_CHANGED || tasks->trial.is_refused ||
         release->mode != FL__RELEASE_STANDS_BY)
         return tasks->trial.detail;
     if (release->record.closed != 0 || release->write_limit == UINT64_MAX)

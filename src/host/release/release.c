@@ -60,8 +60,20 @@ static bool is_barred(const struct fl_node *node)
                            fl__level_known(node) >= FL__LEVEL_RELEASES;
     const bool only_reports = tasks->build.only_reports &&
                               fl__build_name(tasks->trial.reference.build) == fl__build_name(tasks->build.id);
-    return tasks->trial.verdict == FL__VERDICT_CHANGED && !tasks->has_run && !only_reports &&
+    return tasks->trial.verdict == FL__BUILD_CHANGED && !tasks->has_run && !only_reports &&
            (has_level(node) || may_raise);
+}
+
+/* A changed build runs below the level. But the cluster may have begun the level while this member lagged. */
+static bool may_have_missed_level(const struct fl_node *node)
+{
+    const struct fl__release_tasks *tasks = node->release.tasks;
+    const bool is_current = node->status.role == FL_LEADER
+                                ? node->status.leader_ready
+                                : node->status.has_leader &&
+                                      node->status.commit >= node->health.leader_commit &&
+                                      fl_raft_term_at(node->raft, node->status.commit) == node->status.term;
+    return tasks->trial.verdict == FL__BUILD_CHANGED && !tasks->build.only_reports && !is_current;
 }
 
 /* Sets `limit` to the last write that this member may run, and tasks->asks.
@@ -74,7 +86,7 @@ static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
     const struct fl__release_record *record = &node->release.record;
     const struct fl__admission *listed = fl__release_record_find(record, tasks->build.id);
     const fl_index end = record->closed != 0 ? record->closed : UINT64_MAX;
-    const bool has_passed = tasks->trial.verdict == FL__VERDICT_PASSED || tasks->build.only_reports;
+    const bool has_passed = tasks->trial.verdict == FL__BUILD_PASSED || tasks->build.only_reports;
     const bool is_trusted = record->closed == 0 && record->opened == 0 && !tasks->trial.is_refused;
     tasks->asks = false;
     *limit = 0;
@@ -91,7 +103,7 @@ static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
         tasks->asks = tasks->build.id != 0 || record->count > 0;
     } else if (!fl__release_record_has_other_name(record, tasks->build.id) && (has_passed || is_trusted) &&
                !fl__standby_lacks_base(node)) {
-        *limit = has_level(node) ? tasks->first_commit : UINT64_MAX;
+        *limit = has_level(node) ? tasks->first_commit : may_have_missed_level(node) ? 0 : UINT64_MAX;
         tasks->asks = node->applier.applied >= tasks->first_commit || node->fatal.halt.index != 0;
         return FL__RELEASE_UNADMITTED;
     }
@@ -104,7 +116,7 @@ static void choose_file(struct fl_node *node)
     const struct fl__trial *trial = &release->tasks->trial;
     const bool takes_checkpoint =
         release->mode == FL__RELEASE_STANDS_BY ||
-        (trial->verdict == FL__VERDICT_DIFFERS && !release->tasks->build.only_reports);
+        (trial->verdict == FL__BUILD_DIFFERS && !release->tasks->build.only_reports);
     const fl_index checkpoint = release->checkpoint.id.index;
     release->has_choice = trial->step == FL__TRIAL_REPLAYS ||
                           (checkpoint != 0 && (trial->step == FL__TRIAL_LOADS || takes_checkpoint));
@@ -118,9 +130,9 @@ static void note_change(struct fl_node *node, enum fl__release_mode before)
 {
     struct fl__release_state *release = &node->release;
     struct fl__release_tasks *tasks = release->tasks;
-    const bool is_changed = tasks->trial.verdict == FL__VERDICT_CHANGED;
+    const bool is_changed = tasks->trial.verdict == FL__BUILD_CHANGED;
     if (before == FL__RELEASE_ON_TRIAL && release->mode != FL__RELEASE_STANDS_BY &&
-        (is_changed || (tasks->trial.verdict == FL__VERDICT_DIFFERS && tasks->build.only_reports))) {
+        (is_changed || (tasks->trial.verdict == FL__BUILD_DIFFERS && tasks->build.only_reports))) {
         release->since = fl__snapshot_files_newest(node).index;
         fl__fatal_reload(node);
     }
@@ -191,7 +203,7 @@ static void tell(struct fl_node *node)
         .mode = node->release.mode,
         .flags =
             (is_barred(node) ? FL__REPORT_CHANGED : 0u) | (tasks->asks ? FL__REPORT_ASKS : 0u) |
-            (tasks->trial.verdict == FL__VERDICT_PASSED ? FL__REPORT_PASSED : 0u) |
+            (tasks->trial.verdict == FL__BUILD_PASSED ? FL__REPORT_PASSED : 0u) |
             (node->release.mode == FL__RELEASE_RUNS && node->fatal.halt.index == 0 ? FL__REPORT_RUNS : 0u),
         .accepted = tasks->accepted,
         .record = node->release.record.index};

@@ -43,7 +43,7 @@ bool fl__standby_lacks_base(const struct fl_node *node)
 static bool is_overruled(const struct fl_node *node)
 {
     const struct fl__release_tasks *tasks = node->release.tasks;
-    return tasks->trial.verdict == FL__VERDICT_CHANGED &&
+    return tasks->trial.verdict == FL__BUILD_CHANGED &&
            fl__reports_have_majority(node, tasks->build.id, FL__REPORT_RUNS, 0);
 }
 

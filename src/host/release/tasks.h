@@ -5,12 +5,12 @@
 #include "host/net/release_frame.h"
 #include "host/node/host.h"
 
-enum fl__verdict {
-    FL__VERDICT_NONE,
-    FL__VERDICT_UNCHANGED,
-    FL__VERDICT_PASSED,
-    FL__VERDICT_CHANGED,
-    FL__VERDICT_DIFFERS, /* The build is unchanged, but its replay is not. */
+enum fl__build_verdict {
+    FL__BUILD_UNJUDGED,
+    FL__BUILD_UNCHANGED,
+    FL__BUILD_PASSED,
+    FL__BUILD_CHANGED,
+    FL__BUILD_DIFFERS, /* The build is unchanged, but its replay is not. */
 };
 
 /* What the application has computed for one state of a trial. */
@@ -29,7 +29,7 @@ struct fl__trial {
     bool is_refused; /* load() has refused the reference. The trial goes on if a later attempt succeeds. */
     bool is_futile;  /* No later trial could give a verdict. */
     struct fl__trial_sample sample, replayed;
-    enum fl__verdict verdict;
+    enum fl__build_verdict verdict;
     char detail[FL__PROBLEM_TEXT_SIZE];
 };
 

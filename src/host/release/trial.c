@@ -15,7 +15,7 @@ static bool is_new_build(const struct fl_node *node)
 }
 
 /* `detail` is NULL to keep the present one. */
-static void end(struct fl_node *node, enum fl__verdict verdict, const char *detail)
+static void end(struct fl_node *node, enum fl__build_verdict verdict, const char *detail)
 {
     const struct fl__build *build = &node->release.tasks->build;
     struct fl__trial *trial = &node->release.tasks->trial;
@@ -25,14 +25,14 @@ static void end(struct fl_node *node, enum fl__verdict verdict, const char *deta
     node->release.holds_offers = false;
     if (detail)
         (void)snprintf(trial->detail, sizeof trial->detail, "%s", detail);
-    if (verdict == FL__VERDICT_DIFFERS)
+    if (verdict == FL__BUILD_DIFFERS)
         fl__say(
             &node->log, FL_LOG_ERROR,
             "has replayed its log to another state than it had before, although its build is the same: %s. "
             "It goes on with %s. Its writes must not depend on the order of a set, a clock, the "
             "environment or a file",
             trial->detail, build->only_reports ? "the replayed state" : "its checkpoint");
-    else if (verdict == FL__VERDICT_NONE && trial->detail[0])
+    else if (verdict == FL__BUILD_UNJUDGED && trial->detail[0])
         fl__say(
             &node->log, replays_writes ? FL_LOG_WARN : FL_LOG_INFO,
             "has no verdict on whether its build %s has changed the logic: %s%s", build->label, trial->detail,
@@ -41,9 +41,9 @@ static void end(struct fl_node *node, enum fl__verdict verdict, const char *deta
                   "next one, delete the file " FL__CHECKPOINT_NAME ", and run the previous build again. Then "
                   "give the change a new name, in the option `release`"
                 : "");
-    else if (verdict != FL__VERDICT_CHANGED && build->id != 0)
+    else if (verdict != FL__BUILD_CHANGED && build->id != 0)
         fl__say(&node->log, FL_LOG_INFO, "has the build %s%s", build->label,
-                verdict == FL__VERDICT_PASSED ? ", which has passed its trial" : "");
+                verdict == FL__BUILD_PASSED ? ", which has passed its trial" : "");
 }
 
 /* The member replays from its newest snapshot, as if it had no checkpoint. */
@@ -55,17 +55,17 @@ static void give_up(struct fl_node *node, const char *why)
         fl__fatal_reload(node);
     if (is_new_build(node) && node->release.since < newest)
         node->release.since = newest;
-    end(node, is_new_build(node) ? FL__VERDICT_NONE : FL__VERDICT_UNCHANGED, is_new_build(node) ? why : "");
+    end(node, is_new_build(node) ? FL__BUILD_UNJUDGED : FL__BUILD_UNCHANGED, is_new_build(node) ? why : "");
 }
 
 static void pass(struct fl_node *node, const struct fl__trial *trial)
 {
     if (!is_new_build(node))
-        end(node, FL__VERDICT_UNCHANGED, "");
+        end(node, FL__BUILD_UNCHANGED, "");
     else if (trial->has_writes)
-        end(node, FL__VERDICT_PASSED, "");
+        end(node, FL__BUILD_PASSED, "");
     else
-        end(node, FL__VERDICT_NONE, "its log has no write to try it on");
+        end(node, FL__BUILD_UNJUDGED, "its log has no write to try it on");
 }
 
 static bool may_replay_from(const struct fl_node *node, fl_index index)
@@ -90,7 +90,7 @@ void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference)
                 listed || record->count == 0 || build->id == 0 ? "" : "it has no checkpoint of this release");
     else if (fl__build_name(reference->build) != fl__build_name(build->id) && reference->build != 0 &&
              !(listed && listed->until != 0))
-        end(node, FL__VERDICT_CHANGED, "its release has another name");
+        end(node, FL__BUILD_CHANGED, "its release has another name");
     else if (!build->has_checksum)
         give_up(node, "its state has no checksum");
     else if (!may_replay_from(node, trial->from.index) || trial->from.index == reference->id.index)
@@ -105,13 +105,13 @@ static void load_reference(struct fl_node *node, struct fl__trial *trial)
     trial->is_futile = true;
     trial->step = FL__TRIAL_LOADS;
     if (trial->is_borrowed && !trial->has_failed && !trial->is_comparable) {
-        end(node, FL__VERDICT_NONE,
+        end(node, FL__BUILD_UNJUDGED,
             "it has no checkpoint, and the other members have another version or stored form");
         return;
     }
     fl__fatal_reload(node);
     if (trial->is_borrowed)
-        end(node, FL__VERDICT_CHANGED, NULL);
+        end(node, FL__BUILD_CHANGED, NULL);
 }
 
 /* A build that the cluster has admitted probably fails for a local cause, such as a lack of memory. */
@@ -129,7 +129,7 @@ void fl__trial_fail(struct fl_node *node, fl_index index, bool has_other_results
     trial->has_failed = true;
     if (trial->step == FL__TRIAL_OVER) { /* The write follows the reference, or there is none. */
         fl__fatal_reload(node);
-        end(node, FL__VERDICT_CHANGED, NULL);
+        end(node, FL__BUILD_CHANGED, NULL);
     } else if (!has_other_results && (!is_new_build(node) || (listed && listed->until != 0))) {
         give_up(node, NULL);
     } else {
@@ -164,7 +164,7 @@ static void judge_reference(struct fl_node *node, struct fl__trial *trial)
                                   : sample->checksum != trial->reference.checksum) {
         give_up(node, sample->text[0] ? sample->text : "trial() has returned false");
     } else {
-        end(node, is_new_build(node) ? FL__VERDICT_CHANGED : FL__VERDICT_DIFFERS,
+        end(node, is_new_build(node) ? FL__BUILD_CHANGED : FL__BUILD_DIFFERS,
             sample->text[0] && !trial->has_failed ? sample->text : NULL);
     }
 }
@@ -242,7 +242,7 @@ bool fl__trial_retry(struct fl_node *node)
         load_reference(node, trial);
         return true;
     }
-    if (trial->step != FL__TRIAL_OVER || trial->verdict != FL__VERDICT_NONE || trial->is_futile ||
+    if (trial->step != FL__TRIAL_OVER || trial->verdict != FL__BUILD_UNJUDGED || trial->is_futile ||
         tasks->has_run || record->count == 0 || !tasks->build.has_checksum || tasks->build.only_reports ||
         node->release.holds_load || fl__release_record_find(record, tasks->build.id) ||
         fl__release_record_has_other_name(record, tasks->build.id))

@@ -120,14 +120,17 @@ fl_time_us fl__reclaim_look(struct fl_node *node)
 {
     struct fl__disk_reclaim *reclaim = &node->snapshot_tasks->reclaim;
     const fl_index newest = fl__snapshot_files_newest(node).index;
-    const bool stands_by = node->release.mode == FL__RELEASE_STANDS_BY; /* It fetches its snapshots. */
+    /* A build that may not save still uses the reserve: for a fetched snapshot, or for its admission. */
+    const bool is_withheld = fl__save_is_withheld(node);
+    const bool waits =
+        node->release.mode == FL__RELEASE_STANDS_BY || node->release.mode == FL__RELEASE_UNADMITTED;
     /* A member in doubt keeps no snapshot, and its log must grow until a comparison has decided. */
     const bool has_state = node->raft && !node->is_closing && fl__node_is_sure(node) &&
-                           node->fatal.halt.index == 0 && (stands_by || !fl__save_is_withheld(node));
+                           node->fatal.halt.index == 0 && (waits || !is_withheld);
     if (newest != reclaim->newest)
         *reclaim = (struct fl__disk_reclaim){.newest = newest};
     /* Without a newer entry there can be no newer snapshot. */
-    fl__wal_pause_growth(node->wal, has_state && !stands_by && node->now < reclaim->paused_until &&
+    fl__wal_pause_growth(node->wal, has_state && !is_withheld && node->now < reclaim->paused_until &&
                                         node->applier.applied > newest);
     if (has_state && !fl__wal_is_freeing(node->wal))
         take_step(node, reclaim);

@@ -444,10 +444,10 @@ static bool take_view(struct fl_node *node)
 
 bool fl__save_is_withheld(const struct fl_node *node)
 {
-    /* The admission of a build is an entry, which a full disk may keep from being committed. */
-    const bool may_save =
-        node->release.mode == FL__RELEASE_RUNS ||
-        (node->release.mode == FL__RELEASE_UNADMITTED && fl__wal_room(node->wal, 1, 0) != FL_OK);
+    /* A full disk may keep the first build from being admitted, and no other build is protected yet. */
+    const bool may_save = node->release.mode == FL__RELEASE_RUNS ||
+                          (node->release.mode == FL__RELEASE_UNADMITTED && node->release.record.count == 0 &&
+                           fl__wal_lacks_space(node->wal));
     return !may_save || node->machine_report.is_in_doubt ||
            (node->snapshots.mismatch.is_strict &&
             node->applier.applied < node->fatal.crashes->agreement.agreed);

@@ -172,7 +172,10 @@ void fl__releases_check(struct fl__replica_state *state)
     if (host->has_stood_by)
         fl__mark(history->life->result,
                  release->mode == FL__RELEASE_RUNS ? FL__MARK_BUILD_SWITCHED : FL__MARK_BUILD_STOOD_BY);
-    state->is_blind = release->mode == FL__RELEASE_UNADMITTED && !host->has_evidence && !releases->is_named;
+    /* A name protects only once the member's own files have a name to compare it with. */
+    const bool knows_name = releases->is_named && release->record.count > 0;
+    state->is_blind = release->mode == FL__RELEASE_UNADMITTED && !host->has_evidence && !knows_name;
+    state->program.was_wrong |= state->is_blind && !build->is_compatible;
     /* Local reads may have seen that replay, so it keeps a cut from being automatic. */
     releases->may_need_operator |= state->is_blind && build->logic != releases->serving->logic &&
                                    release->written > release->checkpoint.id.index;
@@ -331,6 +334,7 @@ void fl__releases_act(struct fl__replica_history *history)
     for (struct fl__life_node *member = life->nodes; member < life->nodes + life->plan.count; member++) {
         const struct fl__deployment *host = &releases->hosts[member->number];
         const struct fl_replica_status *status = runs(member, host) ? &host->dispatcher->status : NULL;
+        all_serve &= status || member->power != FL__POWER_ON; /* A stop must end, also on a hurt member. */
         if (is_hurt(member))
             continue;
         all_serve &= status && status->is_ready && member->node->release.mode == FL__RELEASE_RUNS;

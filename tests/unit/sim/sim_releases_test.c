@@ -50,3 +50,11 @@ TEST(test_an_ordinary_campaign_has_releases)
         run(FL_SIM_ANY, seed, &reached);
     assert_true(fl_sim_has_mark(&reached, FL__MARK_BUILD_SWITCHED));
 }
+
+TEST(test_the_seeds_that_have_found_bugs_pass)
+{
+    struct fl_sim_result reached = {0};
+    run(FL_SIM_RELEASES, 1071536360, &reached); /* An unadmitted build with a full log saved its replay. */
+    run(FL_SIM_RELEASES, 1071536240, &reached); /* A changed build had missed the beginning of the level. */
+    run(FL_SIM_RELEASES, 1071538995, &reached); /* Two removals passed the leadership back and forth. */
+}
