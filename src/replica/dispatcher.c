@@ -384,7 +384,8 @@ static void on_notice(void *state, struct fl_node *node)
     struct fl__dispatcher *dispatcher = state;
     dispatcher->has_notice = true;
     fl__dispatcher_lock(dispatcher);
-    dispatcher->queries.is_visible &= fl__node_is_sure(node) && fl__node_may(node, FL__SHOW_STATE);
+    dispatcher->queries.is_visible &= fl__node_is_sure(node) && fl__node_may(node, FL__SHOW_STATE) &&
+                                      node->release.mode != FL__RELEASE_ON_TRIAL;
     fl__dispatcher_unlock_and_wake(dispatcher);
 }
 

@@ -144,6 +144,8 @@ static void note_change(struct fl_node *node, enum fl__release_mode before)
             tasks->build.label, tasks->trial.detail,
             tasks->build.only_reports ? "by the program's options"
                                       : "until `fairlead upgrade` has begun level 17");
+    if (release->mode == FL__RELEASE_ON_TRIAL)
+        node->machine.notice(node->machine.state, node); /* Local reads must end. */
     if (before == FL__RELEASE_STANDS_BY)
         fl__reads_leader_changed(node); /* It is not ready until it has caught up. */
     tasks->has_run |= release->mode == FL__RELEASE_RUNS;

@@ -58,6 +58,12 @@ static bool admit(struct fl_node *node, const struct fl__release_report *report,
     if (!(report->flags & FL__REPORT_ASKS) || fl__release_record_find(next, report->build) ||
         awaits_trials(node, report))
         return false;
+    for (uint32_t k = 0; k < node->roster.count && !(report->flags & (FL__REPORT_PASSED | FL__REPORT_RUNS));
+         k++) {
+        const struct fl__release_report *other = fl__reports_of(node, k);
+        if (other && other->build == report->build && (other->flags & FL__REPORT_CANNOT_LOAD))
+            return false; /* The asker may merely have no state to load. */
+    }
     fl__release_record_set(next, report->build, next->closed != 0 ? next->closed : UINT64_MAX);
     if (next->closed == 0 && (next->count == 1 || report->build == node->release.tasks->build.id))
         memcpy(next->label, report->label, sizeof next->label);

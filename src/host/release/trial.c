@@ -19,7 +19,8 @@ static void end(struct fl_node *node, enum fl__build_verdict verdict, const char
 {
     const struct fl__build *build = &node->release.tasks->build;
     struct fl__trial *trial = &node->release.tasks->trial;
-    const bool replays_writes = node->release.record.opened == 0 && !trial->is_refused;
+    const bool replays_writes =
+        node->release.record.opened == 0 && node->release.record.closed == 0 && !trial->is_refused;
     trial->step = FL__TRIAL_OVER;
     trial->verdict = verdict;
     node->release.holds_offers = false;

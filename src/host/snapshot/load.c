@@ -373,7 +373,8 @@ static void take_head(struct fl_node *node, int64_t result)
         close_file(node);
     } else if (decoded == FL_OK)
         loading->step = READY;
-    else if (loading->is_second_head || decoded == FL_ENOMEM)
+    /* A checkpoint may become the base of a switch, and a transfer needs the first head. */
+    else if (loading->is_second_head || loading->is_checkpoint || decoded == FL_ENOMEM)
         reject(node, decoded);
     else {
         loading->is_second_head = true;

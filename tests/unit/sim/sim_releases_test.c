@@ -57,4 +57,7 @@ TEST(test_the_seeds_that_have_found_bugs_pass)
     run(FL_SIM_RELEASES, 1071536360, &reached); /* An unadmitted build with a full log saved its replay. */
     run(FL_SIM_RELEASES, 1071536240, &reached); /* A changed build had missed the beginning of the level. */
     run(FL_SIM_RELEASES, 1071538995, &reached); /* Two removals passed the leadership back and forth. */
+    run(FL_SIM_RELEASES, 1527781980, &reached); /* The base had a damaged head, and could not be sent. */
+    run(FL_SIM_RELEASES, 1527782948, &reached); /* An empty member got a build admitted that cannot load. */
+    run(FL_SIM_RELEASES, 1527781146, &reached); /* A local read saw the replay of a later trial. */
 }
