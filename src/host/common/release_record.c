@@ -43,7 +43,8 @@ bool fl__release_record_get(struct fl__cursor *cursor, struct fl__release_record
            out->closed <= out->index;
 }
 
-const struct fl__admission *fl__release_record_find(const struct fl__release_record *record, uint64_t build)
+const struct fl__listed_build *fl__release_record_find(const struct fl__release_record *record,
+                                                       uint64_t build)
 {
     for (uint32_t k = record->count; k-- > 0;)
         if (record->builds[k].build == build)
@@ -53,16 +54,16 @@ const struct fl__admission *fl__release_record_find(const struct fl__release_rec
 
 void fl__release_record_set(struct fl__release_record *record, uint64_t build, fl_index until)
 {
-    const struct fl__admission *old = fl__release_record_find(record, build);
+    const struct fl__listed_build *old = fl__release_record_find(record, build);
     const size_t place = old ? (size_t)(old - record->builds) : 0;
     if (old || record->count == FL__BUILDS_MAX)
         memmove(record->builds + place, record->builds + place + 1, (--record->count - place) * sizeof *old);
-    record->builds[record->count++] = (struct fl__admission){build, until};
+    record->builds[record->count++] = (struct fl__listed_build){build, until};
 }
 
 bool fl__release_record_takes(const struct fl__release_record *record, uint64_t build)
 {
-    const struct fl__admission *listed = fl__release_record_find(record, build);
+    const struct fl__listed_build *listed = fl__release_record_find(record, build);
     return listed ? listed->until == UINT64_MAX : record->opened == 0 && record->closed == 0;
 }
 

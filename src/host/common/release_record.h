@@ -13,7 +13,7 @@ struct fl__cursor;
 #define FL__BUILD_LABEL_SIZE 64
 #define FL__RELEASE_LOST UINT64_MAX /* As `next`: a recovery lacked the base, so no build can run the log. */
 
-struct fl__admission {
+struct fl__listed_build {
     uint64_t build; /* A hash of the release's name in the high half, and of the code in the low half. */
     fl_index until; /* It may run the writes up to this entry; UINT64_MAX: all; 0: none. */
 };
@@ -28,13 +28,14 @@ struct fl__release_record {
     fl_index left;                    /* The last configuration that removed a member. */
     char label[FL__BUILD_LABEL_SIZE]; /* Of a build that has run this release. */
     uint32_t count;
-    struct fl__admission builds[FL__BUILDS_MAX]; /* The oldest first. */
+    struct fl__listed_build builds[FL__BUILDS_MAX]; /* The oldest first. */
 };
 
 void fl__release_record_put(const struct fl__release_record *record, struct fl__buffer *out);
 FL_MUST_USE bool fl__release_record_get(struct fl__cursor *cursor, struct fl__release_record *out);
 /* NULL: the record does not list this build. */
-const struct fl__admission *fl__release_record_find(const struct fl__release_record *record, uint64_t build);
+const struct fl__listed_build *fl__release_record_find(const struct fl__release_record *record,
+                                                       uint64_t build);
 /* Lists the build as the newest. A full list drops its oldest, whose members ask for admission again. */
 void fl__release_record_set(struct fl__release_record *record, uint64_t build, fl_index until);
 /* Whether a leader appends the commands of a member with this build. */

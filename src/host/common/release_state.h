@@ -9,7 +9,7 @@
 
 /* The program of a replica. */
 struct fl__build {
-    uint64_t id; /* As in struct fl__admission; 0: the program names neither a release nor a build. */
+    uint64_t id; /* As in struct fl__listed_build; 0: the program names neither a release nor a build. */
     char label[FL__BUILD_LABEL_SIZE];
     uint64_t checksum_version;
     bool has_checksum, only_reports;

@@ -75,7 +75,7 @@ struct fl__stamp fl__checkpoint_open(struct fl_node *node)
 static void on_step(struct fl_io_op *op)
 {
     struct fl_node *node = op->owner;
-    struct fl__checkpoints *own = &node->release.tasks->checkpoints;
+    struct fl__checkpoint_task *own = &node->release.tasks->checkpoints;
     if (own->step == FL__CHECKPOINT_REMOVING || node->is_closing) {
         own->step = FL__CHECKPOINT_IDLE;
     } else if (own->step == FL__CHECKPOINT_RENAMING && op->result >= 0) {
@@ -93,7 +93,7 @@ static void on_step(struct fl_io_op *op)
     fl__node_wake(node);
 }
 
-static void give_up_file(struct fl_node *node, struct fl__checkpoints *own, bool promotes)
+static void give_up_file(struct fl_node *node, struct fl__checkpoint_task *own, bool promotes)
 {
     char path[FL__PATH_MAX], promoted[FL__PATH_MAX];
     fl__checkpoint_path(node->directory, false, path);
@@ -128,6 +128,7 @@ static bool may_promote(const struct fl_node *node, fl_index index)
 bool fl__checkpoint_is_owed(const struct fl_node *node)
 {
     const struct fl__release_state *release = &node->release;
+    const fl_index newest = fl__snapshot_files_newest(node).index;
     const bool is_trusted = release->mode == FL__RELEASE_STANDS_BY
                                 ? release->written <= release->write_limit
                                 : release->mode == FL__RELEASE_RUNS && release->tasks->build.id != 0;
@@ -137,8 +138,9 @@ bool fl__checkpoint_is_owed(const struct fl_node *node)
                             applied >= release->write_limit;
     return is_trusted && is_checked && !fl__fatal_is_void(node, applied) &&
            release->written > release->checkpoint.id.index &&
-           release->written > fl__snapshot_files_newest(node).index && fl__node_is_sure(node) &&
-           !node->machine_report.is_in_doubt && node->snapshots.quarantine.outvoted == 0;
+           (release->written > newest || (applied > newest && fl__fatal_is_void(node, newest))) &&
+           fl__node_is_sure(node) && !node->machine_report.is_in_doubt &&
+           node->snapshots.quarantine.outvoted == 0;
 }
 
 /* The first entry that was never applied may ruin the state again, or end the process. So the state is saved
@@ -146,7 +148,7 @@ bool fl__checkpoint_is_owed(const struct fl_node *node)
 fl_index fl__checkpoint_limit(const struct fl_node *node)
 {
     const struct fl__crashes *crashes = node->fatal.crashes;
-    const struct fl__checkpoints *own = &node->release.tasks->checkpoints;
+    const struct fl__checkpoint_task *own = &node->release.tasks->checkpoints;
     const fl_index goal = crashes->alone_until > crashes->reached ? crashes->reached
                           : node->release.record.closed != 0      ? own->first_reached
                                                                   : 0;
@@ -155,7 +157,7 @@ fl_index fl__checkpoint_limit(const struct fl_node *node)
     return saves || node->applier.applied < goal ? goal : UINT64_MAX;
 }
 
-static bool is_due(struct fl_node *node, const struct fl__checkpoints *own)
+static bool is_due(struct fl_node *node, const struct fl__checkpoint_task *own)
 {
     const struct fl__release_state *release = &node->release;
     const fl_index applied = node->applier.applied;
@@ -172,7 +174,7 @@ static bool is_due(struct fl_node *node, const struct fl__checkpoints *own)
            fl__free_space_poll(node) / SPARE_STATES >= size;
 }
 
-static void end_save(struct fl_node *node, struct fl__checkpoints *own)
+static void end_save(struct fl_node *node, struct fl__checkpoint_task *own)
 {
     const bool is_saved = node->release.checkpoint.id.index == own->saving;
     own->has_file |= is_saved;
@@ -184,7 +186,7 @@ static void end_save(struct fl_node *node, struct fl__checkpoints *own)
 
 void fl__checkpoint_advance(struct fl_node *node)
 {
-    struct fl__checkpoints *own = &node->release.tasks->checkpoints;
+    struct fl__checkpoint_task *own = &node->release.tasks->checkpoints;
     struct fl__snapshot_id *id = &node->release.checkpoint.id;
     own->waits = false;
     if (own->step == FL__CHECKPOINT_NOTING && !node->snapshots.is_noting) {

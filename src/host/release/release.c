@@ -84,7 +84,7 @@ static enum fl__release_mode find_mode(struct fl_node *node, fl_index *limit)
 {
     struct fl__release_tasks *tasks = node->release.tasks;
     const struct fl__release_record *record = &node->release.record;
-    const struct fl__admission *listed = fl__release_record_find(record, tasks->build.id);
+    const struct fl__listed_build *listed = fl__release_record_find(record, tasks->build.id);
     const fl_index end = record->closed != 0 ? record->closed : UINT64_MAX;
     const bool has_passed = tasks->trial.verdict == FL__BUILD_PASSED || tasks->build.only_reports;
     const bool is_trusted = record->closed == 0 && record->opened == 0 && !tasks->trial.is_refused;

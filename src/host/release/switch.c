@@ -40,7 +40,7 @@ static bool awaits_trials(struct fl_node *node, const struct fl__release_report 
 static bool bar(struct fl_node *node, const struct fl__release_report *report,
                 struct fl__release_record *next)
 {
-    const struct fl__admission *listed = fl__release_record_find(next, report->build);
+    const struct fl__listed_build *listed = fl__release_record_find(next, report->build);
     if (!(report->flags & FL__REPORT_CHANGED) || (listed && listed->until != UINT64_MAX) ||
         fl__reports_have_majority(node, report->build, FL__REPORT_RUNS, 0))
         return false;
@@ -93,7 +93,7 @@ static void set_end(struct fl__release_record *record, fl_index from, fl_index t
 static bool close_release(struct fl_node *node, const struct fl__release_report *report,
                           struct fl__release_record *next)
 {
-    const struct fl__admission *listed = fl__release_record_find(next, report->build);
+    const struct fl__listed_build *listed = fl__release_record_find(next, report->build);
     if (next->closed != 0 || !(report->flags & FL__REPORT_HAS_STATE) ||
         (listed && listed->until == UINT64_MAX) ||
         !fl__reports_have_majority(node, report->build, FL__REPORT_HAS_STATE, FL__REPORT_ASKS) ||
@@ -141,7 +141,7 @@ struct fl__release_census fl__switch_take_census(const struct fl_node *node)
 static bool is_of_closed_release(const struct fl__release_record *record,
                                  const struct fl__release_report *report)
 {
-    const struct fl__admission *listed = fl__release_record_find(record, report->build);
+    const struct fl__listed_build *listed = fl__release_record_find(record, report->build);
     return record->closed != 0 && listed && listed->until == record->closed &&
            !(report->flags & FL__REPORT_CHANGED);
 }

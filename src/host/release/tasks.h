@@ -24,6 +24,7 @@ struct fl__trial {
     enum { FL__TRIAL_OVER, FL__TRIAL_REPLAYS, FL__TRIAL_LOADS } step;
     struct fl__stamp reference;
     struct fl__snapshot_id from;
+    fl_time_us reload_at;
     bool is_sampling, has_writes, has_failed;
     bool is_borrowed, is_comparable; /* The reference is another member's, with this checksum version. */
     bool is_refused; /* load() has refused the reference. The trial goes on if a later attempt succeeds. */
@@ -33,7 +34,7 @@ struct fl__trial {
     char detail[FL__PROBLEM_TEXT_SIZE];
 };
 
-struct fl__checkpoints {
+struct fl__checkpoint_task {
     enum {
         FL__CHECKPOINT_IDLE,
         FL__CHECKPOINT_REMOVING,
@@ -63,7 +64,7 @@ enum fl__awaited {
 struct fl__release_tasks {
     struct fl__build build;
     struct fl__trial trial;
-    struct fl__checkpoints checkpoints;
+    struct fl__checkpoint_task checkpoints;
 
     /* release.c */
     bool has_run; /* This build has run writes of this release here. */

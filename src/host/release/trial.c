@@ -4,6 +4,7 @@
 #include "host/node/snapshot_files.h"
 #include "host/release/reports.h"
 #include "host/replication/fatal.h"
+#include "host/snapshot/load.h"
 #include "host/snapshot/save.h"
 
 #include <inttypes.h>
@@ -80,7 +81,7 @@ void fl__trial_begin(struct fl_node *node, const struct fl__stamp *reference)
     struct fl__trial *trial = &node->release.tasks->trial;
     const struct fl__build *build = &node->release.tasks->build;
     const struct fl__release_record *record = &node->release.record;
-    const struct fl__admission *listed = fl__release_record_find(record, build->id);
+    const struct fl__listed_build *listed = fl__release_record_find(record, build->id);
     struct fl__snapshot_id kept[2];
     fl__wal_snapshots(node->wal, kept);
     trial->reference = *reference;
@@ -120,7 +121,7 @@ void fl__trial_fail(struct fl_node *node, fl_index index, bool has_other_results
 {
     struct fl__release_tasks *tasks = node->release.tasks;
     struct fl__trial *trial = &tasks->trial;
-    const struct fl__admission *listed = fl__release_record_find(&node->release.record, tasks->build.id);
+    const struct fl__listed_build *listed = fl__release_record_find(&node->release.record, tasks->build.id);
     const bool may_be_barred = node->release.mode == FL__RELEASE_UNADMITTED &&
                                node->release.record.count > 0 && !tasks->build.only_reports;
     if (trial->step == FL__TRIAL_OVER && !(has_other_results && may_be_barred))
@@ -187,6 +188,22 @@ static void take_step(struct fl_node *node, struct fl__trial *trial)
         judge_reference(node, trial);
 }
 
+/* A lack of descriptors or memory says nothing about the file or the build, so the load is repeated. */
+static void handle_failed_load(struct fl_node *node, struct fl__trial *trial, fl_index goal)
+{
+    const struct fl__release_state *release = &node->release;
+    const bool is_intact = release->checkpoint.id.index == goal ||
+                           (fl__snapshot_files_newest(node).index == goal && fl__load_damaged(node) != goal);
+    if (!is_intact || release->refused == goal) {
+        trial->is_refused = is_intact && is_new_build(node) && !release->tasks->build.only_reports &&
+                            release->record.count > 0;
+        give_up(node, "it cannot load its checkpoint");
+    } else if (node->now >= trial->reload_at) {
+        trial->reload_at = node->now + node->options.election_timeout_us;
+        fl__fatal_reload(node);
+    }
+}
+
 void fl__trial_look(struct fl_node *node)
 {
     struct fl__trial *trial = &node->release.tasks->trial;
@@ -205,9 +222,7 @@ void fl__trial_look(struct fl_node *node)
         trial->is_futile = node->release.loaded <= goal;
         give_up(node, "its log does not lead to a checkpoint");
     } else if (trial->step == FL__TRIAL_LOADS && node->release.loaded != goal) {
-        trial->is_refused = node->release.refused == goal && is_new_build(node) &&
-                            !node->release.tasks->build.only_reports && node->release.record.count > 0;
-        give_up(node, "it cannot load its checkpoint");
+        handle_failed_load(node, trial, goal);
     } else if (node->fatal.halt.index != 0) {
         fl__trial_fail(node, node->fatal.halt.index, false, node->applier.stuck);
     } else if (hole != 0 && hole <= newest.index && node->applier.applied < newest.index &&
