@@ -87,8 +87,8 @@ void fl__advice_look(struct fl_node *node)
         [FL__AWAITS_NOTHING] = "",
         [FL__AWAITS_ADMISSION] = "It serves once a leader has admitted its build",
         [FL__AWAITS_MAJORITY] = "",
-        [FL__AWAITS_LOAD] = "Its build cannot load the state, and its log says why. Correct the program, or "
-                            "restart it with the previous build",
+        [FL__AWAITS_LOAD] =
+            "Its build cannot load the state, and its log says why. Correct the program, or restart it with the previous build",
         [FL__AWAITS_STATE] = "The data stays as it is, and the members hand it over by themselves",
         [FL__AWAITS_OPERATOR] = ""};
     struct fl__release_tasks *tasks = node->release.tasks;

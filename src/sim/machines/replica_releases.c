@@ -160,6 +160,9 @@ void fl__releases_check(struct fl__replica_state *state)
     const bool is_current = release->record.opened == releases->opened;
     if (host->dispatcher->outbox.session != 0 && host->dispatcher->batch_count == 0)
         state->member->node->fatal.crashes->is_stale = false; /* As in replica/threads.c. */
+    if (host->opened != release->record.opened && strcmp(verdict, "passed") == 0)
+        host->has_evidence = host->was_judged =
+            false; /* This trial had only the writes since a later switch. */
     host->has_stood_by |= release->mode == FL__RELEASE_STANDS_BY;
     if (!history->programs.is_spoiled &&
         ((is_changed && host->opened == releases->opened && build->name[1] == releases->serving->name[1]) ||
