@@ -151,7 +151,8 @@ void fl__standby_fill_report(const struct fl_node *node, struct fl__release_repo
         return;
     out->saved = is_of_use && find_saved(node) != damaged ? find_saved(node) : out->snapshot.index;
     out->reached = crashes->is_stale ? UINT64_MAX : crashes->reached;
-    if (is_of_use && fl__node_is_sure(node) &&
+    /* An outvoted state still shows that the build can load one. The switch then brings a better one. */
+    if ((is_of_use || (closed == 0 && node->snapshots.quarantine.outvoted != 0)) && fl__node_is_sure(node) &&
         (release->loaded >= out->saved || release->written > out->saved))
         out->flags |= FL__REPORT_HAS_STATE;
     else if (node->snapshots.has_load_failed || (release->refused != 0 && release->refused >= out->saved))
