@@ -11,6 +11,7 @@
 /* A member whose trial hangs must not keep all others from serving. */
 #define PASSED_WAITS_US 10000000u
 #define UNTRIED_WAITS_US 300000000u
+#define PATIENCE_TIMEOUTS 4 /* For members to follow a new record. */
 
 /* ----------------------------------------------------------------------------------------------- verdicts */
 
@@ -108,7 +109,7 @@ static bool close_release(struct fl_node *node, const struct fl__release_report 
 struct fl__release_census fl__switch_take_census(const struct fl_node *node)
 {
     struct fl__release_census census = {.base = node->release.record.base, .is_settled = true};
-    const fl_time_us patience_us = 4 * node->options.election_timeout_us;
+    const fl_time_us patience_us = PATIENCE_TIMEOUTS * node->options.election_timeout_us;
     fl_index accepted = UINT64_MAX;
     fl_index reached = node->roster.release.left; /* A member that has left may have applied this much. */
     for (uint32_t k = 0; k < node->roster.count; k++) {
@@ -174,13 +175,23 @@ static bool resume_release(struct fl_node *node, const struct fl__release_report
     return true;
 }
 
+/* An outvoted snapshot is replaced only by a later one, which only the next release can take. */
+static bool cannot_take_base(const struct fl_node *node, uint32_t place)
+{
+    const struct fl__slot *slot = fl__reports_slot(node, place);
+    const struct fl__peer_state *state = slot ? &slot->state : &node->transport.state;
+    return state->health.lacks_state && state->receiving == 0 &&
+           node->now >=
+               node->release.tasks->adopted_at + PATIENCE_TIMEOUTS * node->options.election_timeout_us;
+}
+
 static bool may_open(const struct fl_node *node, const struct fl__release_report *report, fl_index base)
 {
     uint64_t has_base[FL_MEMBERS_MAX] = {0};
     const int own = rank(node, report);
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *other = fl__reports_of(node, k);
-        has_base[k] = other && other->snapshot.index == base;
+        has_base[k] = other && (other->snapshot.index == base || cannot_take_base(node, k));
         if (rank(node, other) > own)
             return false;
     }

@@ -63,4 +63,5 @@ TEST(test_the_seeds_that_have_found_bugs_pass)
     run(FL_SIM_RELEASES, 1153846324, &reached); /* A lack of descriptors ended a trial without a verdict. */
     run(FL_SIM_RELEASES, 1153846557, &reached); /* A void snapshot kept a checkpoint from being saved. */
     run(FL_SIM_RELEASES, 1938088235, &reached); /* Outvoted standbys did not count towards a switch. */
+    run(FL_SIM_RELEASES, 1938095111, &reached); /* An outvoted snapshot was as new as the base. */
 }
