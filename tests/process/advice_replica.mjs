@@ -23,8 +23,16 @@ class ReplicaSite extends Site {
   startNode(name) {
     const members = this.asked.map((each) => `${each}=${this.peer(each)}`).join();
     const words = [name, this.path(name), members, this.peer(name), this.address(name), this.path('tls'), '400'];
+    if (this.releaseName) words.push(this.releaseName);
     this.processes.set(name, start(this.faulty, words, { log: this.path(`${name}.log`), stdin: 'pipe' }));
     this.processes.get(name).child.stdin.on('error', () => {});
+  }
+
+  async restartCleanly(name) {
+    const { child } = this.processes.get(name);
+    child.stdin.end();
+    await until(`the end of ${name}`, () => child.exitCode !== null, { ...WAITING, pauseMs: 20 });
+    this.startNode(name);
   }
 
   async status(name) {
@@ -84,12 +92,29 @@ async function quarantinedWithFullDisk(site) {
   assert.ok(await site.write(name));
 }
 
+async function replayDiffersAndIsFixed(site) {
+  site.releaseName = 'v1';
+  await site.found();
+  site.fault('n1', 'flip');
+  await site.restartCleanly('n1');
+  await site.finding(4059, /n1 has replayed its log to another state[^]*a new release name/);
+  site.mend('n1', 'flip');
+  site.releaseName = 'v2';
+  await site.restartCleanly('n1');
+  await site.finding(4058, /n1 stands by[^]*a majority of the voters has its build/);
+  await site.restartCleanly('n2');
+  await until('a write of the new release', () => site.write('n1'), WAITING);
+  await site.restartCleanly('n3');
+  await site.healthy(4058, 4059);
+}
+
 export const situations = [
   { name: 'apply() blocks for long', codes: [4057], isLong: true,
     run: (site) => blockApply(site, 4057, /apply\(\) has not returned/) },
   { name: 'apply() blocks', codes: [4029],
     run: (site) => blockApply(site, 4029, /waiting for the application's apply\(\)/) },
   { name: 'a quarantined member has a full disk', codes: [4020], run: quarantinedWithFullDisk },
+  { name: 'a replay differs, and a new release follows', codes: [4058, 4059], run: replayDiffersAndIsFixed },
   ...FAULTS.flatMap((fault) => fault[1].map((place, k, places) =>
     ({ ...situationOf(fault, place), isLong: k !== Math.min(1, places.length - 1) || /MTU/.test(fault[0]) }))),
 ].map((situation) => ({ ...situation, Site: ReplicaSite }));
