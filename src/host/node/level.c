@@ -165,6 +165,18 @@ struct fl__roster *fl__level_copy_roster(struct fl_node *node)
     return next;
 }
 
+/* The entry that begins the level lists the leader's build, so that no changed build can be the first. */
+static void list_first_build(const struct fl_node *node, struct fl__roster *next)
+{
+    const struct fl__build *build = node->options.build;
+    if (next->level < FL__LEVEL_RELEASES || next->release.count > 0 || !build || build->id == 0 ||
+        node->release.mode != FL__RELEASE_RUNS)
+        return;
+    next->release.index = next->index;
+    fl__release_record_set(&next->release, build->id, UINT64_MAX);
+    (void)snprintf(next->release.label, sizeof next->release.label, "%s", build->label);
+}
+
 int fl__level_append(struct fl_node *node, struct fl__roster *next, uint32_t level)
 {
     struct fl_member list[FL_MEMBERS_MAX];
@@ -174,6 +186,7 @@ int fl__level_append(struct fl_node *node, struct fl__roster *next, uint32_t lev
     if (result != FL_OK)
         return result;
     fl__roster_raise(next, level, next->index);
+    list_first_build(node, next);
     for (uint32_t k = 0; k < node->roster.count; k++)
         if (!fl__roster_find(next, node->roster.members[k].id))
             next->release.left = next->index;
