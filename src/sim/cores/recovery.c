@@ -15,6 +15,7 @@
 /* The limits of docs/guarantees.md. A wrong constant of the core must not raise its own budget. */
 #define STALL_LIMIT_TIMEOUTS 256
 #define TRANSFER_SYNCS 8
+#define DEFERRAL_PART 4
 
 struct recovery {
     struct fl__cores *cores;
@@ -85,6 +86,22 @@ static bool remembers_slow_disk(const struct fl__cores *cores, const struct fl_r
     return false;
 }
 
+/* Whether each healed member that could campaign has stalled as leader, and now waits for the others. A
+ * joining member cannot campaign until it has the entry that makes it a voter. */
+static bool all_defer(const struct fl__cores *cores)
+{
+    bool defers = false;
+    for (uint32_t n = 0; n < cores->world->count; n++) {
+        const struct fl_world_node *node = &cores->world->nodes[n];
+        if (!is_healthy(cores, n) || !node->is_alive || !node->raft->is_voter)
+            continue;
+        if (node->raft->has_leader || !fl__check_quorum_defers(node->raft))
+            return false;
+        defers = true;
+    }
+    return defers;
+}
+
 static uint64_t measure_copies(const struct recovery *recovery, uint32_t n)
 {
     const struct fl_world_node *node = &recovery->cores->world->nodes[n];
@@ -102,6 +119,7 @@ static struct fl__outage_step run(void *context, fl_time_us duration_us)
     struct fl__outage_step step = {.has_failed =
                                        cores->world->judge.trip_count > 0 || cores->world->error != FL_OK};
     step.is_delayed[FL__DELAY_LINKS] = cores->world->now < recovery->links_work_at;
+    step.is_delayed[FL__DELAY_DEFERRAL] = all_defer(cores);
     for (uint32_t n = 0; n < cores->world->count; n++) {
         const struct fl_status status = fl_world_status(cores->world, n);
         step.has_written |= write_at(recovery, n);
@@ -153,6 +171,8 @@ static void set_budgets(struct recovery *recovery)
     budgets_us[FL__DELAY_SNAPSHOT] = plan->install_max + cores->world->count * raft->heartbeat_us;
     /* The target's last entry may have waited for as long as the faults lasted. */
     budgets_us[FL__DELAY_TRANSFER] = TRANSFER_SYNCS * fl__min(now + faulty_trip_us, stall_us);
+    /* The stall limit is at most twice the time for which the leader has waited. */
+    budgets_us[FL__DELAY_DEFERRAL] = fl__min(2 * now, stall_us) / DEFERRAL_PART;
     budgets_us[FL__DELAY_LEADER] = trips * faulty_trip_us + (may_stall ? stall_us : 0);
     budgets_us[FL__DELAY_BACKLOG] = trips * 2 * plan->delay_max;
 }

@@ -265,10 +265,22 @@ static void test_a_transfer_that_began_with_slow_disks_may_outlast_their_recover
     expect_lasting_seed_passes(current_seed = 1798839166);
 }
 
+static void test_a_stalled_leader_may_defer_although_the_joining_voter_cannot_campaign(void **state)
+{
+    (void)state;
+    struct fl_sim_options options;
+    struct fl_sim_result result;
+    fl_sim_options_init(&options);
+    options.seed = current_seed = 1493415248;
+    fl_sim_run(&options, &result);
+    assert_false(result.failed);
+}
+
 int main(void)
 {
     signal(SIGABRT, on_abort);
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_stalled_leader_may_defer_although_the_joining_voter_cannot_campaign),
         cmocka_unit_test(test_cores_serve_with_lasting_faults),
         cmocka_unit_test(test_a_backlog_that_needs_a_restarting_member_is_no_outage),
         cmocka_unit_test(test_storing_lost_entries_again_and_again_is_no_progress),

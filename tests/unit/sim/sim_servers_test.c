@@ -123,9 +123,16 @@ static void test_a_servers_life_follows_from_its_seed(void **state)
     assert_true(live(1).trace_hash != live(2).trace_hash);
 }
 
+static void test_followers_that_apply_slowly_become_ready_when_the_load_falls(void **state)
+{
+    (void)state;
+    assert_false(live(3601146075).failed);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_followers_that_apply_slowly_become_ready_when_the_load_falls),
         cmocka_unit_test(test_servers_lose_nothing_and_answer_when_a_majority_heals),
         cmocka_unit_test(test_a_provisional_login_that_fails_does_not_break_rule_v12),
         cmocka_unit_test(test_the_pause_after_a_failed_transfer_is_no_outage),
