@@ -55,6 +55,12 @@ struct fl__pack_command {
     bool is_canceled;
 };
 
+/* Whether a pack of this kind calls the application, and so may change its state. */
+static inline bool fl__pack_is_write(enum fl__pack_kind kind)
+{
+    return kind == FL__PACK_COMMANDS || kind == FL__PACK_TIMER;
+}
+
 void fl__pack_put_head(uint8_t out[FL__PACK_HEAD_SIZE], const struct fl__pack_head *head);
 /* Writes what goes before a command of less than 128 MiB, and returns its size. */
 size_t fl__pack_put_prefix(uint8_t out[FL__PACK_PREFIX_MAX], size_t command_size);

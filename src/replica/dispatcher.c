@@ -89,10 +89,8 @@ void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl
     struct fl__build *build = &dispatcher->build;
     const uint32_t name = hash_of(options->release), code = hash_of(options->build);
     *build = (struct fl__build){.id = (uint64_t)name << 32 | code,
-                                .has_checksum =
-                                    dispatcher->application.checksum || dispatcher->application.is_canonical,
-                                .checksum_version = (uint64_t)dispatcher->application.checksum_format << 32 |
-                                                    dispatcher->application.version,
+                                .has_checksum = fl__has_checksum(&dispatcher->application),
+                                .checksum_version = fl__checksum_version(&dispatcher->application),
                                 .only_reports = options->trial_only_reports};
     const int size = snprintf(build->label, sizeof build->label, "%.50s", name ? options->release : "");
     for (char *at = build->label; *at; at++) /* The label goes into logs and terminals. */
@@ -289,7 +287,7 @@ static bool survey(const struct fl_batch *batch, struct fl__batch_task *task)
         if (!entry->data)
             continue;
         task->has_timers |= head.kind == FL__PACK_TIMER;
-        if (head.kind == FL__PACK_COMMANDS || head.kind == FL__PACK_TIMER)
+        if (fl__pack_is_write(head.kind))
             task->last_write = entry->index;
         task->has_new_process |=
             head.kind == FL__PACK_REGISTRATION || (head.kind == FL__PACK_COMMANDS && head.number == 0);

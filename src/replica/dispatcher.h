@@ -192,4 +192,15 @@ void fl__dispatcher_push(struct fl__dispatcher *dispatcher, struct fl__applier_t
 /* Waits once for the node, within a callback of the application. */
 void fl__dispatcher_wait(struct fl__dispatcher *dispatcher, enum fl__actor actor);
 
+static inline bool fl__has_checksum(const struct fl_application *application)
+{
+    return application->checksum || application->is_canonical;
+}
+
+/* Only checksums of one version can be compared. */
+static inline uint64_t fl__checksum_version(const struct fl_application *application)
+{
+    return (uint64_t)application->checksum_format << 32 | application->version;
+}
+
 #endif

@@ -291,18 +291,13 @@ static int64_t on_read(void *state, void *picture, void *out, size_t size)
     return (int64_t)fl_input_read(&transfer->input, out, size);
 }
 
-static bool has_checksum(const struct fl_application *application)
-{
-    return application->checksum || application->is_canonical;
-}
-
 /* A strict member without a checksum still reports whether its results differ. No other has its version. */
 static uint64_t on_checksum(void *state, void *picture, uint64_t *version)
 {
     const struct fl__dispatcher *dispatcher = state;
     const struct fl_application *application = &dispatcher->application;
-    *version = has_checksum(application) ? (uint64_t)application->checksum_format << 32 | application->version
-                                         : dispatcher->self | (uint64_t)1 << 63;
+    *version = fl__has_checksum(application) ? fl__checksum_version(application)
+                                             : dispatcher->self | (uint64_t)1 << 63;
     struct fl__transfer *transfer = picture;
     struct fl__release_state *release = &dispatcher->opened->release;
     *version |= (uint64_t)transfer->output.gap_count << FL__GAPS_SHIFT;
@@ -462,7 +457,7 @@ static int on_load(void *state, const void *data, size_t size)
 struct fl_snapshots fl__transfer_functions(const struct fl__dispatcher *dispatcher)
 {
     const bool is_compared =
-        has_checksum(&dispatcher->application) || dispatcher->application.stops_if_results_differ;
+        fl__has_checksum(&dispatcher->application) || dispatcher->application.stops_if_results_differ;
     return (struct fl_snapshots){.take = on_take,
                                  .read = on_read,
                                  .release = on_release,

@@ -7,13 +7,6 @@
 #define RESTART_LOOP_US ((fl_time_us)120000000)
 #define RESTART_MARGIN_US ((fl_time_us)10000000)
 
-bool fl__ranking_stays(const struct fl_node *node, fl_id id)
-{
-    uint32_t k = fl__roster_place(&node->roster, id);
-    return k < node->roster.count && node->roster.kinds[k] != FL_LEARNER &&
-           node->roster.kinds[k] != FL_LEAVING;
-}
-
 enum fl_eligibility fl__ranking_eligibility_of_slot(const struct fl__slot *slot)
 {
     if (!slot || !slot->is_up || !slot->channel)
@@ -33,7 +26,7 @@ enum fl_eligibility fl__ranking_eligibility(struct fl_node *node, fl_id id)
     struct fl_peer_status peer;
     if (node->roster.goes[place] || node->roster.kinds[place] == FL_LEAVING)
         return FL_INELIGIBLE_LEAVING;
-    if (!fl__ranking_stays(node, id))
+    if (!fl__roster_stays(&node->roster, id))
         return FL_INELIGIBLE_LEARNER;
     if (!node->raft || !fl__node_peer(node, id, &peer))
         return FL_ELIGIBLE; /* It is this node. */
@@ -109,7 +102,8 @@ const struct fl__slot *fl__ranking_best(struct fl_node *node)
     fl_index best_match = 0;
     struct fl_peer_status peer;
     for (uint32_t k = 0; fl_raft_peer(node->raft, k, &peer); k++) {
-        if (!fl__ranking_stays(node, peer.id) || fl__ranking_eligibility(node, peer.id) != FL_ELIGIBLE)
+        if (!fl__roster_stays(&node->roster, peer.id) ||
+            fl__ranking_eligibility(node, peer.id) != FL_ELIGIBLE)
             continue;
         const struct fl__slot *slot = fl__transport_slot(&node->transport, peer.id);
         const int lead = best ? rank(node, slot) - rank(node, best) : 1;

@@ -16,8 +16,6 @@
 
 struct fl__slot;
 
-/* Whether the member is a voter, and is not leaving. */
-bool fl__ranking_stays(const struct fl_node *node, fl_id id);
 /* Decides by the member's connection, and by the state that it has reported. `slot` may be NULL. */
 enum fl_eligibility fl__ranking_eligibility_of_slot(const struct fl__slot *slot);
 /* On a leader: whether this member of the configuration could take over now. */

@@ -18,7 +18,7 @@ static bool find_named(const struct fl_node *node, const char *name, fl_id *out)
     *out = member->id;
     const uint32_t other = fl__roster_namesake(&node->roster, fl__roster_place(&node->roster, member->id));
     if (other < node->roster.count &&
-        !fl__ranking_stays(node, member->id)) /* A successor that does not vote yet. */
+        !fl__roster_stays(&node->roster, member->id)) /* A successor that does not vote yet. */
         *out = node->roster.members[other].id;
     return true;
 }
@@ -76,7 +76,7 @@ static enum fl_eligibility eligibility_of_self(const struct fl_node *node)
         return FL_INELIGIBLE_STARTING;
     if (fl__roster_place(&node->roster, node->identity.incarnation) >= node->roster.count)
         return FL_INELIGIBLE_NO_MEMBER;
-    if (!fl__ranking_stays(node, node->identity.incarnation))
+    if (!fl__roster_stays(&node->roster, node->identity.incarnation))
         return fl__leaving_is_told(node) ? FL_INELIGIBLE_LEAVING : FL_INELIGIBLE_LEARNER;
     if (fl__node_obstacle(node) == FL_OBSTACLE_DAMAGED)
         return FL_INELIGIBLE_DAMAGED;

@@ -317,6 +317,12 @@ bool fl__roster_is_voter(const struct fl__roster *roster, fl_id id)
     return k < roster->count && roster->kinds[k] != FL_LEARNER;
 }
 
+bool fl__roster_stays(const struct fl__roster *roster, fl_id id)
+{
+    const uint32_t k = fl__roster_place(roster, id);
+    return k < roster->count && roster->kinds[k] != FL_LEARNER && roster->kinds[k] != FL_LEAVING;
+}
+
 uint32_t fl__roster_voters(const struct fl__roster *roster)
 {
     uint32_t count = 0;

@@ -65,7 +65,8 @@ struct fl__entry *fl__roster_to_entry(const struct fl__roster *roster, const str
 struct fl_members fl__roster_members(const struct fl__roster *roster, struct fl_member list[FL_MEMBERS_MAX]);
 /* True for each kind of member but a learner. */
 bool fl__roster_is_voter(const struct fl__roster *roster, fl_id id);
-uint32_t fl__roster_voters(const struct fl__roster *roster); /* How many vote. */
+bool fl__roster_stays(const struct fl__roster *roster, fl_id id); /* It is a voter, and is not leaving. */
+uint32_t fl__roster_voters(const struct fl__roster *roster);      /* How many vote. */
 /* Whether this is a joint configuration: some voter joins or leaves. */
 bool fl__roster_is_joint(const struct fl__roster *roster);
 /* fl_members_agree(), with values in the order of the list. */

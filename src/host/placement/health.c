@@ -74,7 +74,8 @@ static bool reaches_fit_voter(const struct fl_node *node, bool must_take_clients
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
         if (slot->used && slot->state.takes_part && !slot->state.health.is_unfit &&
-            !(must_take_clients && slot->state.is_drained) && fl__ranking_stays(node, slot->member.id))
+            !(must_take_clients && slot->state.is_drained) &&
+            fl__roster_stays(&node->roster, slot->member.id))
             return true;
     }
     return false;

@@ -12,8 +12,6 @@
 #include "host/snapshot/request.h"
 #include "host/snapshot/save.h"
 
-#define REQUEST_EVERY_US 15000000u /* Longer than a request for a snapshot lasts. */
-
 /* The newest snapshot from which the log goes on in this release. Index 0: there is none. */
 static struct fl__snapshot_id find_snapshot(const struct fl_node *node, fl_index excluded)
 {
@@ -84,10 +82,8 @@ static void maybe_fetch(struct fl_node *node, struct fl__release_tasks *tasks)
         tasks->fetch_at = node->now + node->options.heartbeat_us;
         node->release.is_fetching = true;
         fl__snapshot_receive_for_repair(node, source, best);
-    } else if (!best && needs_new_snapshot(node) && node->status.has_leader &&
-               node->now >= tasks->request_at) {
-        tasks->request_at = node->now + fl__sync_time_stretch(node, REQUEST_EVERY_US);
-        fl__snapshot_request_make(node);
+    } else if (!best && needs_new_snapshot(node)) {
+        fl__snapshot_request_repeat(node, &tasks->request_at);
     }
 }
 

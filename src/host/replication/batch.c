@@ -98,8 +98,7 @@ static bool is_beyond_release(struct fl__release_state *release, const struct fl
         return true;
     const uint8_t *data = fl__entry_data(entry, &size);
     if (entry->index <= release->write_limit || entry->kind != FL_ENTRY_COMMAND ||
-        (fl__pack_get_head(data, size, &head) && head.kind != FL__PACK_COMMANDS &&
-         head.kind != FL__PACK_TIMER))
+        (fl__pack_get_head(data, size, &head) && !fl__pack_is_write(head.kind)))
         return false;
     release->blocked = entry->index;
     return true;

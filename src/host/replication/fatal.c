@@ -121,8 +121,7 @@ bool fl__fatal_has_better_leader(const struct fl_node *node)
         const struct fl__slot *slot = &node->transport.slots[k];
         if (slot->used && slot->is_up && slot->state.takes_part && slot->state.halt.index == 0 &&
             !slot->state.awaits_repair && !slot->replica->standby.is_set &&
-            fl__roster_is_voter(&node->roster, slot->member.id) &&
-            node->roster.kinds[fl__roster_place(&node->roster, slot->member.id)] != FL_LEAVING)
+            fl__roster_stays(&node->roster, slot->member.id))
             return true;
     }
     return false;

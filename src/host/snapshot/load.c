@@ -304,7 +304,8 @@ static void reject(struct fl_node *node, int error)
     if (loading->is_checkpoint) {
         fl__say(&node->log, FL_LOG_WARN, "cannot use its checkpoint: %s",
                 loading->is_refused ? loading->cause : fl_error_text(error));
-        node->release.checkpoint.id.index *= !is_damage;
+        if (is_damage)
+            node->release.checkpoint.id.index = 0;
         close_file(node);
         return;
     }

@@ -27,8 +27,6 @@
 #include <stdio.h>
 
 #define ATTEMPTS_BEFORE_REQUEST 4
-#define REQUEST_EVERY_US                                                                                     \
-    15000000u /* Longer than a request lasts, so that the leader sees each as a new one. */
 #define CHOICES_MAX (FL__SLOTS_MAX * FL__NOTED_MAX)
 
 struct choice {
@@ -110,15 +108,6 @@ static uint32_t list_choices(struct fl_node *node, struct choice choices[CHOICES
     return count;
 }
 
-static void maybe_request(struct fl_node *node)
-{
-    struct fl__snapshot_repair *repair = &node->snapshots.repair;
-    if (!node->raft || !node->status.has_leader || node->now < repair->request_at)
-        return;
-    repair->request_at = node->now + fl__sync_time_stretch(node, REQUEST_EVERY_US);
-    fl__snapshot_request_make(node);
-}
-
 /* Each attempt takes the next choice: a member may have deleted a snapshot, or have a damaged one itself. */
 static void attempt(struct fl_node *node)
 {
@@ -133,7 +122,7 @@ static void attempt(struct fl_node *node)
     if (node->raft || count > 0)
         repair->attempts++;
     if (repair->attempts > count + ATTEMPTS_BEFORE_REQUEST)
-        maybe_request(node);
+        fl__snapshot_request_repeat(node, &repair->request_at);
 }
 
 fl_time_us fl__snapshot_repair_look(struct fl_node *node)
@@ -141,7 +130,7 @@ fl_time_us fl__snapshot_repair_look(struct fl_node *node)
     struct fl__snapshot_repair *repair = &node->snapshots.repair;
     fl__snapshot_repair_report(node);
     if (repair->wants_new)
-        maybe_request(node);
+        fl__snapshot_request_repeat(node, &repair->request_at);
     repair->wants_new = false; /* The next failure asks again. */
     if (node->snapshots.reload_at != 0 && fl__fatal_is_void(node, fl__snapshot_files_newest(node).index))
         repair->needs_file = true;

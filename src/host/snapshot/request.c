@@ -19,6 +19,7 @@
 #include <stdlib.h>
 
 #define TIMEOUT_US 10000000u /* After this time a request is unlikely to be granted. */
+#define REPEAT_US 15000000u  /* Longer, so that the leader sees each repetition as a new request. */
 
 struct fl__snapshot_request {
     fl_index after; /* A marker after this entry satisfies the request. */
@@ -65,6 +66,14 @@ void fl__snapshot_request_make(struct fl_node *node)
         fl__peer_state_tell(node);
     }
     begin(node, marker > applied ? marker : applied);
+}
+
+void fl__snapshot_request_repeat(struct fl_node *node, fl_time_us *next_at)
+{
+    if (!node->raft || !node->status.has_leader || node->now < *next_at)
+        return;
+    *next_at = node->now + fl__sync_time_stretch(node, REPEAT_US);
+    fl__snapshot_request_make(node);
 }
 
 int fl_node_ask_snapshot(struct fl_node *node)

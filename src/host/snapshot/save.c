@@ -491,7 +491,8 @@ bool fl__save_for_trial(struct fl_node *node)
     if (!begin_comparison(node))
         return false;
     fl__node_wake(node);
-    return node->snapshot_tasks->saver->is_local = true;
+    node->snapshot_tasks->saver->is_local = true;
+    return true;
 }
 
 bool fl__save_checkpoint(struct fl_node *node)

@@ -16,9 +16,6 @@
 
 #include <inttypes.h>
 
-#define REQUEST_EVERY_US                                                                                     \
-    15000000u /* Longer than a request lasts, so that the leader sees each as a new one. */
-
 /* ------------------------------------------------------------------------------------------------ copying */
 
 /* The newest snapshot of that member, if it would bring this node past the entry; else NULL. */
@@ -51,10 +48,7 @@ static void attempt(struct fl_node *node)
             return;
         break;
     }
-    if (node->status.has_leader && node->now >= fatal->request_at) {
-        fatal->request_at = node->now + fl__sync_time_stretch(node, REQUEST_EVERY_US);
-        fl__snapshot_request_make(node);
-    }
+    fl__snapshot_request_repeat(node, &fatal->request_at);
 }
 
 /* Members with a void state need a snapshot after the skip, and so do new members and backups. */
@@ -142,6 +136,20 @@ static void count(struct census *census, fl_index index, const char *name, const
         census->applied = name;
 }
 
+/* A standby of an open release will not run the entry. So it matters only whether it has run it before. */
+static struct fl__peer_standby find_standby(struct fl_node *node, fl_id id, fl_index index)
+{
+    const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
+    const struct fl__peer_standby none = {0};
+    if (node->release.record.closed != 0)
+        return none;
+    if (id != node->identity.incarnation)
+        return slot && slot->is_up && slot->state.halt.index == 0 ? slot->replica->standby : none;
+    return (struct fl__peer_standby){
+        .is_set = node->release.mode == FL__RELEASE_STANDS_BY && node->transport.state.halt.index == 0,
+        .reached = fl__crashes_may_have_applied(node->fatal.crashes, index) ? index : 0};
+}
+
 static struct census take_census(struct fl_node *node, fl_index index, bool is_forced)
 {
     struct census census = {0};
@@ -152,14 +160,8 @@ static struct census take_census(struct fl_node *node, fl_index index, bool is_f
         const bool is_self = member->id == node->identity.incarnation, is_up = slot && slot->is_up;
         if (level != 0 && level < FL__LEVEL_SKIPS && (is_self || is_up || !is_forced))
             census.old = member->name;
-        const struct fl__peer_state *state = is_up ? &slot->state : &node->transport.state;
-        const struct fl__peer_standby standby =
-            is_up ? slot->replica->standby
-                  : (struct fl__peer_standby){is_self && node->release.mode == FL__RELEASE_STANDS_BY,
-                                              fl__crashes_may_have_applied(node->fatal.crashes, index) ? index
-                                                                                                       : 0};
-        if (state->halt.index == 0 && node->release.record.closed == 0 &&
-            standby.is_set) /* It will not run it. */
+        const struct fl__peer_standby standby = find_standby(node, member->id, index);
+        if (standby.is_set)
             census.applied = standby.reached >= index ? member->name : census.applied;
         else if (is_self)
             count(&census, index, member->name, &node->transport.state);
