@@ -147,9 +147,14 @@ void fl__standby_fill_report(const struct fl_node *node, struct fl__release_repo
         return;
     out->saved = is_of_use && find_saved(node) != damaged ? find_saved(node) : out->snapshot.index;
     out->reached = crashes->is_stale ? UINT64_MAX : crashes->reached;
-    /* An outvoted state still shows that the build can load one. The switch then brings a better one. */
-    if ((is_of_use || (closed == 0 && node->snapshots.quarantine.outvoted != 0)) && fl__node_is_sure(node) &&
-        (release->loaded >= out->saved || release->written > out->saved))
+    /* Only a release that runs can replace an outvoted or void snapshot, so neither may hold up a switch. An
+     * outvoted state still shows that the build can load one. Beside a void one, each majority has the base. */
+    const bool is_loaded =
+        fl__node_is_sure(node) && (release->loaded >= out->saved || release->written > out->saved);
+    const bool awaits_release = fl__standby_lacks_base(node)
+                                    ? needs_new_snapshot(node)
+                                    : is_loaded && node->snapshots.quarantine.outvoted != 0;
+    if ((is_of_use && is_loaded) || (closed == 0 && awaits_release))
         out->flags |= FL__REPORT_HAS_STATE;
     else if (node->snapshots.has_load_failed || (release->refused != 0 && release->refused >= out->saved))
         out->flags |= FL__REPORT_CANNOT_LOAD;

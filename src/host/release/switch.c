@@ -195,7 +195,9 @@ static bool may_open(const struct fl_node *node, const struct fl__release_report
         if (rank(node, other) > own)
             return false;
     }
-    return own > 0 && report->snapshot.index == base && fl__roster_agree(&node->roster, has_base) > 0;
+    /* A majority has stored the base of the closed release before that release began. */
+    return own > 0 && report->snapshot.index == base &&
+           (base == node->release.record.base || fl__roster_agree(&node->roster, has_base) > 0);
 }
 
 static bool open_release(struct fl_node *node, const struct fl__release_report *report,
