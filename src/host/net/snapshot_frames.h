@@ -8,7 +8,12 @@
 
 #include <fairlead/raft.h>
 
+#include "base/copy_window.h"
 #include "log/log.h"
+
+/* A source queues so many requests of one member, and drops further ones. */
+#define FL__SNAPSHOT_ASKS_MAX ((uint32_t)(FL__COPY_WINDOW_MAX / FL__CHUNK_SIZE))
+#define FL__SNAPSHOT_OLD_ASKS_MAX 8 /* Before FL__PROTOCOL_RELEASES. */
 
 struct fl__frame;
 

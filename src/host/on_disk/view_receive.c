@@ -44,7 +44,8 @@ struct transfer {
     fl_id source_id;
     uint64_t view; /* 0: no byte has come yet. */
     struct fl__state_position position;
-    struct fl__window window; /* What the machine has not taken yet. */
+    struct fl__window window;     /* What the machine has not taken yet. */
+    struct fl__copy_window ahead; /* How much of `window` the source may fill. */
     bool is_received, has_copy, is_installing;
     fl_time_us began_at, asked_at, up_at, progress_at, poll_at;
 };
@@ -166,6 +167,7 @@ static void begin(struct fl_node *node, const struct fl__view_need *need)
                                            .began_at = node->now,
                                            .up_at = node->now,
                                            .progress_at = node->now};
+    receiver->transfer.ahead = fl__copy_window_begin(capacity, node->now, node->options.election_timeout_us);
     node->snapshots.on_disk.receiving = need->least;
 }
 
@@ -198,6 +200,7 @@ static int store_part(struct fl_node *node, struct transfer *transfer, const str
         uint8_t *out = fl__window_piece(window, window->end, end, &size);
         memcpy(out, part->data + (window->end - part->offset), size);
         window->end += size;
+        fl__copy_window_count(&transfer->ahead, size, node->now);
         node->snapshots.received_size += size;
         transfer->progress_at = node->now;
     }
@@ -286,7 +289,7 @@ static void acknowledge(struct fl_node *node, struct transfer *transfer)
 {
     if (transfer->ask.limit == 0 || transfer->window.begin > transfer->ask.offset ||
         node->now - transfer->asked_at >= node->options.heartbeat_us)
-        ask(node, transfer, transfer->window.begin + transfer->window.capacity);
+        ask(node, transfer, transfer->window.begin + transfer->ahead.size);
 }
 
 /* --------------------------------------------------------------------------------------------- installing */

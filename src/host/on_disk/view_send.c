@@ -122,9 +122,11 @@ static int read_view(struct fl_node *node, struct fl__view_sender *sender)
 {
     struct fl__window *window = &sender->window;
     const fl_time_us began = node->io->vtable->now(node->io);
-    while (!sender->is_read && window->end < window->begin + window->capacity) {
+    const uint64_t full = window->begin + window->capacity;
+    const uint64_t to = sender->ask.limit < full ? sender->ask.limit : full;
+    while (!sender->is_read && window->end < to) {
         size_t size;
-        uint8_t *out = fl__window_piece(window, window->end, window->begin + window->capacity, &size);
+        uint8_t *out = fl__window_piece(window, window->end, to, &size);
         size = size < FL__CHUNK_SIZE ? size : FL__CHUNK_SIZE;
         const int64_t read =
             node->snapshots.on_disk.functions.read_view(node->machine.state, sender->view, out, size);

@@ -2,11 +2,12 @@
 #ifndef FL_HOST_ON_DISK_WINDOW_H
 #define FL_HOST_ON_DISK_WINDOW_H
 
+#include "base/copy_window.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
-#define FL__WINDOW_PARTS 64 /* A window has so many times limits.part_size: by default 4 MiB. */
-#define FL__WINDOW_SIZE_MAX ((size_t)16 << 20)
+#define FL__WINDOW_PARTS 256 /* A window has so many times limits.part_size: by default 16 MiB. */
 
 /* Holds the bytes [begin, end) of the stream. */
 struct fl__window {
@@ -17,8 +18,8 @@ struct fl__window {
 
 static inline size_t fl__window_capacity(uint64_t part_size)
 {
-    return part_size < FL__WINDOW_SIZE_MAX / FL__WINDOW_PARTS ? (size_t)part_size * FL__WINDOW_PARTS
-                                                              : FL__WINDOW_SIZE_MAX;
+    return part_size < FL__COPY_WINDOW_MAX / FL__WINDOW_PARTS ? (size_t)part_size * FL__WINDOW_PARTS
+                                                              : FL__COPY_WINDOW_MAX;
 }
 
 /* The place of the byte at `from`. *size is how many of the bytes [from, to) lie there in one piece. */

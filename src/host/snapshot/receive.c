@@ -1,7 +1,7 @@
 /* receive.c - fetches a snapshot from other members, into a partial file that is renamed when complete.
  *
  *     [ idle ] --offered--> [ head ] --it gives the id--> [ opening ] --> [ old: checks what an earlier
- *     process got ] --> [ chunks: WINDOW at a time ] --all--> [ ending: head, sync, name ]
+ *     process got ] --> [ chunks: a window at a time ] --all--> [ ending: head, sync, name ]
  *
  * Only a leader's offer begins or resumes a transfer, so this node's term is not below the one in which the
  * snapshot was committed. Any member with the same snapshot can take over as the source: all members take
@@ -25,7 +25,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WINDOW 4
+#define WRITES_MAX 4       /* At once. More would delay the writes of the log, which use the same threads. */
 #define SILENT_MAX 4       /* Election time-outs without an answer. */
 #define STILL_US 60000000u /* Without progress for so long, the others need not retain their logs. */
 /* After a source has sent damaged bytes: longer than it keeps offering a snapshot that was asked for. */
@@ -56,8 +56,10 @@ struct fl__snapshot_receiver {
     uint8_t *head_bytes;
     uint64_t head_received;
     struct fl__snapshot_head head;
-    struct part parts[WINDOW];
-    uint8_t *has;              /* For each chunk: whether the file has it. */
+    struct fl__copy_window window;
+    struct part *parts;
+    uint32_t part_count, used_count, writing_count;
+    uint8_t *has;              /* For each chunk: whether it is in the file, or waits to be written. */
     uint64_t next, had, count; /* The next chunk to request; how many the file has; the total. */
     struct fl_io_file *file;
     struct fl_io_op op;
@@ -87,19 +89,12 @@ static struct fl_io_op *begin_step(struct fl_node *node, enum step step)
     return &receiver->op;
 }
 
-static bool is_writing(const struct fl__snapshot_receiver *receiver)
-{
-    for (int k = 0; k < WINDOW; k++)
-        if (receiver->parts[k].is_writing)
-            return true;
-    return false;
-}
-
 static void become_idle(struct fl_node *node)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
-    for (int k = 0; k < WINDOW; k++)
+    for (uint32_t k = 0; k < receiver->part_count; k++)
         free(receiver->parts[k].bytes);
+    free(receiver->parts);
     fl__snapshot_release(&receiver->head);
     fl__buffer_release(&receiver->end);
     free(receiver->head_bytes);
@@ -115,7 +110,7 @@ static void stop(struct fl_node *node)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
     receiver->is_given_up = true;
-    if (is_writing(receiver))
+    if (receiver->writing_count > 0)
         return;
     if (!receiver->file) {
         become_idle(node);
@@ -180,20 +175,53 @@ static size_t size_of(const struct fl__snapshot_receiver *receiver, uint64_t num
     return left < FL__CHUNK_SIZE ? (size_t)left : FL__CHUNK_SIZE;
 }
 
-/* Repeats all open requests to the current source. */
+static void ask_for_more(struct fl_node *node)
+{
+    struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
+    if (!can_ask(receiver->from))
+        return;
+    uint64_t most = receiver->window.size / FL__CHUNK_SIZE;
+    if (receiver->from->channel->protocol < FL__PROTOCOL_RELEASES && most > FL__SNAPSHOT_OLD_ASKS_MAX)
+        most = FL__SNAPSHOT_OLD_ASKS_MAX;
+    for (uint32_t k = 0; k < receiver->part_count && receiver->used_count < most; k++) {
+        struct part *part = &receiver->parts[k];
+        while (receiver->next < receiver->count && receiver->has[receiver->next])
+            receiver->next++;
+        if (part->is_used || receiver->next == receiver->count)
+            continue;
+        uint8_t *bytes = part->bytes ? part->bytes : malloc(FL__CHUNK_SIZE);
+        if (!bytes)
+            return;
+        *part = (struct part){.bytes = bytes,
+                              .number = receiver->next,
+                              .size = size_of(receiver, receiver->next),
+                              .is_used = true,
+                              .node = node};
+        receiver->next++;
+        receiver->used_count++;
+        ask(node, part->number * FL__CHUNK_SIZE, part->size);
+    }
+}
+
+/* Forgets the open requests, and asks the current source. Its link may be narrower than the last one. */
 static void ask_again(struct fl_node *node)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
     receiver->moved_at = node->now;
+    receiver->window =
+        fl__copy_window_begin(FL__COPY_WINDOW_MAX, node->now, node->options.election_timeout_us);
+    receiver->next = 0;
+    for (uint32_t k = 0; k < receiver->part_count; k++) {
+        struct part *part = &receiver->parts[k];
+        if (part->is_used && !receiver->has[part->number]) {
+            part->is_used = false;
+            receiver->used_count--;
+        }
+    }
     if (receiver->step == HEAD)
         ask_for_head(node);
-    for (int k = 0; k < WINDOW; k++) {
-        struct part *part = &receiver->parts[k];
-        if (!part->is_used || part->is_writing)
-            continue;
-        part->received = 0;
-        ask(node, part->number * FL__CHUNK_SIZE, part->size);
-    }
+    else
+        ask_for_more(node);
 }
 
 static struct fl__slot *find_leader(struct fl_node *node)
@@ -260,7 +288,7 @@ static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__
     receiver->offer = *offer;
     fl__snapshot_files_drop_parts(node, offer->snapshot.index);
     receiver->from = slot;
-    receiver->began_at = receiver->moved_at = receiver->progress_at = node->now;
+    receiver->began_at = receiver->progress_at = node->now;
     if (node->raft && node->snapshots.is_on_disk)
         fl__say(&node->log, FL_LOG_INFO, "gets the terms and members up to entry %llu from %s",
                 (unsigned long long)offer->snapshot.index, slot->member.name);
@@ -268,7 +296,7 @@ static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__
         fl__say(&node->log, FL_LOG_INFO, "gets the snapshot of entry %llu from %s: %llu bytes",
                 (unsigned long long)offer->snapshot.index, slot->member.name,
                 (unsigned long long)offer->snapshot.size);
-    ask_for_head(node);
+    ask_again(node);
 }
 
 int fl__snapshot_receive_offered(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
@@ -381,10 +409,30 @@ static void take_head(struct fl_node *node, struct fl__slot *slot, const struct 
     }
     receiver->count = (receiver->head.size + FL__CHUNK_SIZE - 1) / FL__CHUNK_SIZE;
     receiver->has = calloc((size_t)receiver->count + 1, 1);
-    if (receiver->has)
+    receiver->parts = calloc(FL__SNAPSHOT_ASKS_MAX, sizeof *receiver->parts);
+    receiver->part_count = receiver->parts ? FL__SNAPSHOT_ASKS_MAX : 0;
+    if (receiver->has && receiver->parts)
         open_file(node);
     else
         fail(node, FL_ENOMEM);
+}
+
+static void on_written(struct fl_io_op *op);
+
+static void write_chunks(struct fl_node *node)
+{
+    struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
+    for (uint32_t k = 0; k < receiver->part_count && receiver->writing_count < WRITES_MAX; k++) {
+        struct part *part = &receiver->parts[k];
+        if (!part->is_used || part->is_writing || !receiver->has[part->number])
+            continue;
+        receiver->writing_count++;
+        part->is_writing = true;
+        part->buffer = (struct fl_io_buffer){part->bytes, part->size};
+        part->op = (struct fl_io_op){.done = on_written, .owner = part};
+        node->io->vtable->write(node->io, &part->op, receiver->file, &part->buffer, 1,
+                                part->number * FL__CHUNK_SIZE, false);
+    }
 }
 
 static void on_written(struct fl_io_op *op)
@@ -393,24 +441,25 @@ static void on_written(struct fl_io_op *op)
     struct fl_node *node = part->node;
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
     part->is_writing = part->is_used = false;
-    fl__node_now(node);
+    receiver->writing_count--;
+    receiver->used_count--;
+    receiver->had += op->result >= 0;
+    receiver->progress_at = fl__node_now(node);
     fl__node_wake(node);
-    if (op->result >= 0) {
-        receiver->has[part->number] = 1;
-        receiver->had++;
-    }
     if (receiver->is_given_up || node->is_closing)
         stop(node);
     else if (op->result < 0)
         fail(node, (int)op->result);
+    else
+        write_chunks(node);
 }
 
 static void take_bytes(struct fl_node *node, struct fl__slot *slot, const struct fl__snapshot_frame *chunk)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
-    for (int k = 0; k < WINDOW; k++) {
+    for (uint32_t k = 0; k < receiver->part_count; k++) {
         struct part *part = &receiver->parts[k];
-        if (!part->is_used || part->is_writing || chunk->offset / FL__CHUNK_SIZE != part->number)
+        if (!part->is_used || receiver->has[part->number] || chunk->offset / FL__CHUNK_SIZE != part->number)
             continue;
         if (chunk->offset % FL__CHUNK_SIZE != part->received || chunk->size > part->size - part->received)
             return; /* It answers an earlier request. */
@@ -424,11 +473,8 @@ static void take_bytes(struct fl_node *node, struct fl__slot *slot, const struct
             distrust(node, slot);
             return;
         }
-        part->is_writing = true;
-        part->buffer = (struct fl_io_buffer){part->bytes, part->size};
-        part->op = (struct fl_io_op){.done = on_written, .owner = part};
-        node->io->vtable->write(node->io, &part->op, receiver->file, &part->buffer, 1,
-                                part->number * FL__CHUNK_SIZE, false);
+        receiver->has[part->number] = 1;
+        write_chunks(node);
         return;
     }
 }
@@ -447,6 +493,8 @@ int fl__snapshot_receive_take(struct fl_node *node, struct fl__slot *slot, const
     receiver->moved_at = receiver->progress_at = node->now;
     receiver->silent_count = 0;
     node->snapshots.received_size += chunk.size;
+    if (slot == receiver->from)
+        fl__copy_window_count(&receiver->window, chunk.size, node->now);
     if (chunk.size == 0)
         distrust(node, slot);
     else if (receiver->step == HEAD)
@@ -550,28 +598,6 @@ static void on_step(struct fl_io_op *op)
 
 /* -------------------------------------------------------------------------------------------------- turns */
 
-static void ask_for_more(struct fl_node *node)
-{
-    struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
-    for (int k = 0; k < WINDOW; k++) {
-        struct part *part = &receiver->parts[k];
-        while (receiver->next < receiver->count && receiver->has[receiver->next])
-            receiver->next++;
-        if (part->is_used || receiver->next == receiver->count)
-            continue;
-        uint8_t *bytes = part->bytes ? part->bytes : malloc(FL__CHUNK_SIZE);
-        if (!bytes)
-            return;
-        *part = (struct part){.bytes = bytes,
-                              .number = receiver->next,
-                              .size = size_of(receiver, receiver->next),
-                              .is_used = true,
-                              .node = node};
-        receiver->next++;
-        ask(node, part->number * FL__CHUNK_SIZE, part->size);
-    }
-}
-
 fl_time_us fl__snapshot_receive_look(struct fl_node *node)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
@@ -589,7 +615,7 @@ fl_time_us fl__snapshot_receive_look(struct fl_node *node)
     if (channel && channel->chunk_at > receiver->moved_at) /* On a shared link, one frame may take seconds. */
         receiver->moved_at = channel->chunk_at;
     bool is_late = node->now - receiver->moved_at >= node->options.election_timeout_us;
-    receiver->silent_count += is_late && !is_writing(receiver);
+    receiver->silent_count += is_late && receiver->writing_count == 0;
     if (is_late || !can_ask(receiver->from)) {
         if (find_source(node)) {
             ask_again(node);

@@ -22,7 +22,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ASKS_MAX 8
 #define QUIET_US 10000000u                          /* Without a request for so long, the file is closed. */
 #define CHUNK_OVERHEAD (FL__FRAME_HEADER_SIZE + 24) /* The overhead of a CHUNK frame. */
 
@@ -38,7 +37,7 @@ struct sender {
     uint64_t file_size;
     struct fl_io_op op;
     uint8_t *bytes;
-    struct fl__snapshot_frame_ask asks[ASKS_MAX]; /* Oldest first. */
+    struct fl__snapshot_frame_ask asks[FL__SNAPSHOT_ASKS_MAX]; /* Oldest first. */
     uint32_t ask_count;
     uint64_t sent;
     bool is_offering; /* The file is opened to be offered. */
@@ -229,7 +228,8 @@ int fl__snapshot_send_asked(struct fl_node *node, struct fl__slot *slot, const s
     else if (!is_open && sender->step == IDLE)
         open_file(sender, &id);
     sender->asked_at = node->now;
-    if (sender->ask_count < ASKS_MAX && !is_queued(sender, &ask)) /* A dropped request is repeated. */
+    /* The member repeats a dropped request. */
+    if (sender->ask_count < FL__SNAPSHOT_ASKS_MAX && !is_queued(sender, &ask))
         sender->asks[sender->ask_count++] = ask;
     return FL_OK;
 }

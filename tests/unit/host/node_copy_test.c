@@ -1,0 +1,150 @@
+/* node_copy_test.c - the copy of a snapshot or an on-disk state fills a distant link, leaves room on a narrow
+ * one, and continues after an interruption. All times are virtual. */
+#include "base/copy_window.h"
+#include "host/net/channel.h"
+#include "host/node/host.h"
+#include "support/nodes_on_disk.h"
+#include "support/test.h"
+
+#define MIB ((uint64_t)1 << 20)
+#define ROUND_TRIP_US 70000
+
+struct copy {
+    struct disk_nodes cluster;
+    struct nodes *nodes;
+    uint32_t leader, receiver, other;
+    bool is_on_disk;
+};
+
+static void write_and_save(struct copy *copy)
+{
+    for (int k = 0; k < 100; k++)
+        (void)nodes_propose(copy->nodes, copy->leader);
+    nodes_must_settle(copy->nodes, 5 * NODES_SECOND);
+    nodes_snapshot(copy->nodes);
+}
+
+/* Afterwards the receiver is closed, and lacks compacted entries. */
+static void begin(struct copy *copy, bool is_on_disk, uint64_t state_size)
+{
+    static const uint64_t disk_free = 1; /* No member has room to retain its log. */
+    struct nodes *nodes = copy->nodes = &copy->cluster.nodes;
+    copy->is_on_disk = is_on_disk;
+    if (is_on_disk)
+        disk_init(&copy->cluster, 3, 7);
+    else
+        nodes_init(nodes, 3, 7);
+    nodes->saves = !is_on_disk;
+    nodes->padding = (uint32_t)state_size;
+    nodes->options.segment_size = 4 << 10;
+    nodes->options.disk_free = &disk_free;
+    nodes_open_all(nodes);
+    copy->leader = nodes_await_leader(nodes);
+    copy->receiver = (copy->leader + 1) % 3;
+    copy->other = (copy->leader + 2) % 3;
+    nodes_run(nodes, NODES_SECOND);
+    nodes_close(nodes, copy->receiver);
+    for (int k = 0; k < 2; k++) {
+        if (is_on_disk)
+            disk_write_past(&copy->cluster);
+        else
+            write_and_save(copy);
+    }
+}
+
+static void end(struct copy *copy)
+{
+    nodes_must_settle(copy->nodes, 60 * NODES_SECOND);
+    if (copy->is_on_disk)
+        disk_end(&copy->cluster);
+    else
+        nodes_end(copy->nodes);
+}
+
+/* The link's buffer can hold the largest window. A rate of 0 is unlimited. */
+static void open_at_a_distance(struct copy *copy, uint64_t link_rate)
+{
+    fl__world_set(copy->nodes->world, &(struct fl__world_settings){.file_time_us_min = 50,
+                                                                   .file_time_us_max = 100,
+                                                                   .network_time_us_min = ROUND_TRIP_US / 2,
+                                                                   .network_time_us_max = ROUND_TRIP_US / 2,
+                                                                   .pipe_size = 32 * MIB,
+                                                                   .link_rate = link_rate});
+    nodes_open_all(copy->nodes);
+}
+
+static uint64_t count_received(const struct copy *copy)
+{
+    return nodes_status(copy->nodes, copy->receiver).snapshot_received;
+}
+
+/* Returns how many round trips it took. */
+static uint32_t await_received(struct copy *copy, uint64_t size)
+{
+    uint32_t count = 0;
+    for (; count_received(copy) < size; count++) {
+        assert_true(count < 1000);
+        nodes_run(copy->nodes, ROUND_TRIP_US);
+    }
+    return count;
+}
+
+TEST(test_a_window_follows_the_rate_within_its_limits)
+{
+    fl_time_us now = 0;
+    struct fl__copy_window window = fl__copy_window_begin(16 * MIB, now, NODES_SECOND);
+    for (int k = 0; k < 20; k++)
+        fl__copy_window_count(&window, window.size, now += ROUND_TRIP_US);
+    assert_int_equal(window.size, 16 * MIB);
+    for (int k = 0; k < 200; k++) {
+        const uint64_t before = window.size;
+        fl__copy_window_count(&window, MIB / 4, now += NODES_SECOND);
+        assert_in_range(window.size, before - MIB / 8, before);
+    }
+    assert_int_equal(window.size, MIB);
+}
+
+TEST(test_a_copy_fills_a_distant_link)
+{
+    for (int is_on_disk = 0; is_on_disk < 2; is_on_disk++) {
+        struct copy copy;
+        begin(&copy, is_on_disk, 28 * MIB);
+        open_at_a_distance(&copy, 0);
+        (void)await_received(&copy, MIB);
+        assert_in_range(await_received(&copy, 28 * MIB), 3, 5);
+        end(&copy);
+    }
+}
+
+TEST(test_a_source_of_an_earlier_release_gets_at_most_eight_requests)
+{
+    struct copy copy;
+    begin(&copy, false, 12 * MIB);
+    open_at_a_distance(&copy, 0);
+    (void)await_received(&copy, 1);
+    struct fl_node *node = copy.nodes->hosts[copy.receiver].node;
+    fl__transport_slot(&node->transport, node->status.leader)->channel->protocol = FL__PROTOCOL_SLEEP;
+    assert_in_range(await_received(&copy, 12 * MIB), 7, 8);
+    end(&copy);
+}
+
+TEST(test_heartbeats_and_commands_pass_a_copy_on_a_narrow_link)
+{
+    for (int is_on_disk = 0; is_on_disk < 2; is_on_disk++) {
+        struct copy copy;
+        begin(&copy, is_on_disk, 10 * MIB);
+        const fl_term term = nodes_status(copy.nodes, copy.leader).term;
+        open_at_a_distance(&copy, 2 * MIB);
+        for (uint64_t size = MIB; size <= 10 * MIB; size += MIB) {
+            const struct nodes_ask *ask = nodes_propose(copy.nodes, copy.leader);
+            (void)await_received(&copy, size);
+            assert_true(ask->answers == 1 && ask->outcome == FL_OK);
+            /* A heartbeat waits behind these bytes, for less than an election time-out. */
+            assert_in_range(nodes_status(copy.nodes, copy.leader).snapshot_sent - count_received(&copy), 0,
+                            2 * MIB);
+        }
+        for (uint32_t n = 0; n < 3; n++)
+            assert_int_equal(nodes_status(copy.nodes, n).term, term);
+        end(&copy);
+    }
+}
