@@ -212,6 +212,24 @@ void fl__ask_end(const struct fl__asker *asker, struct fl__ask *asks, size_t cou
     }
 }
 
+void fl__ask_next(const struct fl__asker *asker, struct fl__ask *ask)
+{
+    struct fl__talk *talk = &ask->talk;
+    enum fl__read read = fl__talk_flush(talk, fl__now() + asker->timeout);
+    if (read == FL__READ_WHOLE)
+        read = fl__answer_next(&talk->answer);
+    while (read == FL__READ_MORE) {
+        read = fl__talk_wait(talk, POLLIN, fl__now() + asker->timeout);
+        if (read == FL__READ_WHOLE)
+            read = fl__talk_pull(talk);
+        if (read == FL__READ_MORE)
+            read = fl__answer_next(&talk->answer);
+    }
+    ask->answered = read == FL__READ_WHOLE && talk->answer.parts[0].kind != '-';
+    if (!ask->answered)
+        fail(ask, read, asker->timeout);
+}
+
 void fl__ask_all(const struct fl__asker *asker, struct fl__ask *asks, size_t count)
 {
     const fl_time_us end = fl__asker_until(asker);

@@ -237,6 +237,9 @@ void fl__ask_release(struct fl__ask *asks, size_t count);
 void fl__ask_begin(const struct fl__asker *asker, struct fl__ask *asks, size_t count);
 bool fl__ask_step(struct fl__ask *asks, size_t count, fl_time_us wait);
 void fl__ask_end(const struct fl__asker *asker, struct fl__ask *asks, size_t count);
+/* Pipelining: on a connection that was kept, fl__ask_begin() may be called several times. This waits for the
+ * next answer, until the node is silent for a time-out. After a problem the connection is closed. */
+void fl__ask_next(const struct fl__asker *asker, struct fl__ask *ask);
 /* One question, with a poll() of the caller's: write it; dial, unless the connection was kept; then advance
  * whenever the socket is ready, while the question is open. */
 void fl__ask_write(struct fl__ask *ask, const char *user, struct fl__word password);

@@ -7,6 +7,7 @@
  * and the one that most of them have is fetched. */
 #include "cli/backup/fetch.h"
 
+#include "base/copy_window.h"
 #include "cli/backup/nodes.h"
 #include "cli/backup/snapshot.h"
 #include "cli/common/cli.h"
@@ -18,12 +19,11 @@
 
 #define PIECE ((uint64_t)FL_SNAPSHOT_PIECE)
 
-/* Asks for the snapshot's head, or with `first` for its pieces from that number on. */
-static void ask(struct fl__fetch *fetch, unsigned node, const char *first)
+static void ask_for_head(struct fl__fetch *fetch, unsigned node)
 {
     char index[24];
     snprintf(index, sizeof index, "%llu", (unsigned long long)fetch->index);
-    fl__nodes_ask(fetch->nodes, node, (const char *[3]){"BACKUP", index, first});
+    fl__nodes_ask(fetch->nodes, node, (const char *[3]){"BACKUP", index});
 }
 
 /* A node with disputed data is a source only if no other node has a snapshot. */
@@ -81,21 +81,46 @@ static bool pass_pieces(struct fl__fetch *fetch, const struct fl__ask *ask)
     return true;
 }
 
+/* Copies from one node, until the end or a failure. The first reply shows how many bytes a request yields, and
+ * later requests are pipelined. False: the reader takes no more. */
+static bool copy_from(struct fl__fetch *fetch, unsigned node)
+{
+    const struct fl__asker *asker = fetch->nodes->asker;
+    struct fl__ask *ask = &fetch->nodes->asks[node];
+    struct fl__copy_window window = fl__copy_window_begin(FL__COPY_WINDOW_MAX, fl__now(), asker->timeout);
+    uint64_t before = fetch->done;
+    char index[24], first[24]; /* The words of `ask` point to these. */
+    snprintf(index, sizeof index, "%llu", (unsigned long long)fetch->index);
+    snprintf(first, sizeof first, "%llu", (unsigned long long)(before / PIECE));
+    fl__nodes_ask(fetch->nodes, node, (const char *[3]){"BACKUP", index, first});
+    bool is_taken = pass_pieces(fetch, ask);
+    const uint64_t step = fetch->done - before;
+    uint64_t asked = fetch->done;
+    while (is_taken && step > 0 && fetch->done == before + step && fetch->done < fetch->size) {
+        fl__copy_window_count(&window, step, fl__now());
+        for (; asked < fetch->size && asked - fetch->done < window.size; asked += step) {
+            snprintf(first, sizeof first, "%llu", (unsigned long long)(asked / PIECE));
+            fl__ask_begin(asker, ask, 1);
+        }
+        before = fetch->done;
+        fl__ask_next(asker, ask);
+        is_taken = pass_pieces(fetch, ask);
+    }
+    if (asked > before + step) /* The open requests would answer later questions. */
+        fl__talk_close(&ask->talk);
+    return is_taken;
+}
+
 /* Each node gets two attempts, because a connection may have been closed while it was idle. */
 static bool copy_state(struct fl__fetch *fetch)
 {
     struct fl__nodes *nodes = fetch->nodes;
     for (unsigned node = fetch->chosen, failures = 0; fetch->done < fetch->size;) {
-        char first[24];
         const uint64_t before = fetch->done;
-        snprintf(first, sizeof first, "%llu", (unsigned long long)(fetch->done / PIECE));
         if (failures > 0)
-            ask(fetch, node, NULL);
-        if (failures == 0 || strcmp(id_of(fetch, node), fetch->id) == 0) {
-            ask(fetch, node, first);
-            if (!pass_pieces(fetch, &nodes->asks[node]))
-                return false;
-        }
+            ask_for_head(fetch, node);
+        if ((failures == 0 || strcmp(id_of(fetch, node), fetch->id) == 0) && !copy_from(fetch, node))
+            return false;
         failures = fetch->done > before ? 0 : failures + 1;
         if (failures > 2 * nodes->survey->count)
             return say_failed(fetch);
@@ -161,7 +186,7 @@ static bool choose(struct fl__fetch *fetch)
                       : "to save the state of a running node, use `backup save` with --from-memory");
         return false;
     }
-    ask(fetch, FL__NODES_ALL, NULL);
+    ask_for_head(fetch, FL__NODES_ALL);
     if (!choose_state(fetch))
         return say_failed(fetch);
     const struct fl__answer *answer = &nodes->asks[fetch->chosen].talk.answer;
