@@ -306,6 +306,13 @@ WHEN(node->role == FL_LEADER)
     MEMBER(uint64_t, next, "next", peer->self ? node->last + 1 : peer->next)
 WHEN(node->role == FL_LEADER)
     MEMBER(uint64_t, lag, "lag", node->last > match ? node->last - match : 0)
+/* The leader repairs it with entries: see struct fl__repair_progress. */
+WHEN(overview->repairs[place].total != 0)
+    MEMBER(uint64_t, repair_done, "repair_done", overview->repairs[place].done)
+WHEN(overview->repairs[place].total != 0)
+    MEMBER(uint64_t, repair_total, "repair_total", overview->repairs[place].total)
+WHEN(overview->repairs[place].total != 0)
+    MEMBER(uint64_t, repair_time_us, "repair_time_us", overview->repairs[place].time_us)
 MEMBER(uint64_t, round_trip_us, "round_trip_us", peer->round_trip_us)
 /* How often it has restarted since it last ran for a minute. */
 WHEN(overview->restarts.members[place].count > 0)

@@ -21,8 +21,10 @@ void fl__overview_of_node(const struct fl_node *node, struct fl__node_overview *
     out->events = fl__admin_of(node)->events.totals;
     fl__look_machine(node, &out->machine);
     out->has_timeouts = fl__forward_has_timed_out(node);
-    for (uint32_t k = 0; k < out->node.peer_count; k++)
+    for (uint32_t k = 0; k < out->node.peer_count; k++) {
         out->dial_errors[k] = fl__look_dial_error(node, &out->node.peers[k].member);
+        out->repairs[k] = fl__events_repair(node, &out->node.peers[k]);
+    }
 }
 
 void fl__overview_add_skip_advice(struct fl_node_status *status, const char *advice)

@@ -12,6 +12,7 @@
 #include "admin/state/restarts.h"
 #include "base/faults.h"
 #include "host/common/machine_report.h"
+#include "host/node/events.h"
 
 struct fl__admin;
 
@@ -22,6 +23,7 @@ struct fl__node_overview {
     struct fl__restarts restarts;
     struct fl__event_totals events;
     struct fl__machine_report machine;
+    struct fl__repair_progress repairs[FL_MEMBERS_MAX];
     int dial_errors[FL_MEMBERS_MAX]; /* For node.peers: see fl__look_dial_error(). */
     uint64_t certificate_expires_s;  /* Since 1970; 0: the node has no certificate. */
     uint64_t log_max;

@@ -468,6 +468,17 @@ static void judge_unavailable(struct fl__survey *survey, const struct tally *tal
                  fl__health_word(survey->health), opening->name);
 }
 
+/* Only the sender of a database can know its size. */
+static void copy_transfer_size(const struct fl__survey *survey, struct fl__view *view)
+{
+    for (struct fl__job *job = view->jobs; job < view->jobs + view->job_count; job++) {
+        const struct fl__view *sender = job->peer[0] != '\0' ? fl__member_find(survey, job->peer) : NULL;
+        for (unsigned k = 0; job->size == 0 && sender != NULL && k < sender->job_count; k++)
+            if (strcmp(sender->jobs[k].peer, view->name) == 0)
+                job->size = sender->jobs[k].size;
+    }
+}
+
 void fl__survey_judge(struct fl__survey *survey)
 {
     struct tally tally = {.running = 0};
@@ -481,6 +492,7 @@ void fl__survey_judge(struct fl__survey *survey)
     for (unsigned i = 0; i < survey->count; i++) {
         struct fl__view *view = &survey->views[i];
         view->is_up = is_up(survey, reporter, i);
+        copy_transfer_size(survey, view);
         if ((!view->voter && !view->old_votes) || fl__survey_is_gone(survey, view))
             continue;
         survey->voters++;

@@ -90,17 +90,6 @@ bool fl__member_has_quorum(const struct fl__survey *survey)
     return voters == 0 || answering > voters / 2;
 }
 
-/* The snapshot that it gets, and then loads. If it is out of reach from here, its sender tells of that. */
-static const struct fl__job *find_job(const struct fl__survey *survey, const struct fl__view *member)
-{
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        for (const struct fl__job *job = view->jobs; job < view->jobs + view->job_count; job++)
-            if (view == member ? strcmp(job->kind, "get") == 0 || strcmp(job->kind, "load") == 0
-                               : !member->answers && strcmp(job->peer, member->name) == 0)
-                return job;
-    return NULL;
-}
-
 /* `shown` is the lag at the time of the last line. */
 static void show(struct fl__progress *progress, const struct fl__view *view, const struct fl__job *job,
                  const struct fl__lag *shown, const struct fl__lag *lag)
@@ -136,7 +125,9 @@ bool fl__member_wait(struct fl__survey *survey, const struct fl__asker *asker, c
             break;
         if (view != NULL) {
             const struct fl__lag lag = fl__member_lag(survey, view);
-            const struct fl__job *job = find_job(survey, view);
+            const char *from;
+            const struct fl__job *job = fl__job_of_repair(survey, view, &from);
+            job = job == &view->entries ? NULL : job; /* Entries count only if the lag shrinks. */
             if (view->successor.connected || lag.behind < least || (job != NULL && job->done != received))
                 moved_at = fl__now();
             least = lag.behind < least ? lag.behind : least;

@@ -26,12 +26,19 @@ static void draw_bar(double part, char *out, size_t size)
         fl__text_append(out, size, "", "%s", eighths[full < 8 ? full : 8]);
 }
 
+const char *fl__job_method(const struct fl__job *job)
+{
+    if (strcmp(job->kind, "get") != 0 && strcmp(job->kind, "give") != 0)
+        return job->kind;
+    return job->is_database ? "database" : "snapshot";
+}
+
 static void say_what(const struct fl__job *job, char *out, size_t size)
 {
-    if (strcmp(job->kind, "get") == 0)
-        snprintf(out, size, "snapshot ← %s", job->peer);
+    if (strcmp(job->kind, "get") == 0 || strcmp(job->kind, "entries") == 0)
+        snprintf(out, size, "%s ← %s", fl__job_method(job), job->peer);
     else if (strcmp(job->kind, "give") == 0)
-        snprintf(out, size, "snapshot → %s", job->peer);
+        snprintf(out, size, "%s → %s", fl__job_method(job), job->peer);
     else if (strcmp(job->kind, "load") == 0 || strcmp(job->kind, "save") == 0)
         snprintf(out, size, "%s a snapshot", strcmp(job->kind, "load") == 0 ? "loads" : "takes");
     else
@@ -39,17 +46,17 @@ static void say_what(const struct fl__job *job, char *out, size_t size)
                  strcmp(job->kind, "value") == 0 ? job->peer : job->kind); /* This process's. */
 }
 
-/* Keys and elements are counted; all else is bytes. */
+/* Keys, elements and entries are counted; all else is bytes. */
 static void say_amount(const struct fl__job *job, uint64_t amount, char *out, size_t size)
 {
     if (strcmp(job->kind, "import") == 0 || strcmp(job->kind, "changes") == 0 ||
-        strcmp(job->kind, "value") == 0)
+        strcmp(job->kind, "value") == 0 || strcmp(job->kind, "entries") == 0)
         snprintf(out, size, "%s", FL__COUNT_TEXT(amount));
     else
         fl__value_size_text(amount, out, size);
 }
 
-void fl__job_line(const struct fl__job *job, char *out, size_t size)
+static void format_job(const struct fl__job *job, bool has_rate, char *out, size_t size)
 {
     char what[FL_NAME_MAX + 24], bar[CELLS * 4 + 1], done[32], all[32], rate[32];
     uint64_t per_second = job->time_us == 0 ? 0 : (uint64_t)((double)job->done * 1e6 / (double)job->time_us);
@@ -64,37 +71,65 @@ void fl__job_line(const struct fl__job *job, char *out, size_t size)
     double part = (double)job->done / (double)job->size;
     draw_bar(part, bar, sizeof bar);
     snprintf(out, size, "%s  %s  %3.0f %%  %s of %s", what, bar, part * 100, done, all);
+    if (per_second > 0 && has_rate)
+        fl__text_append(out, size, "", "  %s/s", rate);
     if (per_second > 0)
         fl__text_append(
-            out, size, "", "  %s/s  %s left", rate,
+            out, size, "", "  %s left",
             FL__TIME_TEXT((uint64_t)((double)(job->size - job->done) * 1e6 / (double)per_second)));
 }
 
-/* What one node gives the other one gets: told once. */
-static bool is_told_by_peer(const struct fl__survey *survey, const struct fl__job *job)
+void fl__job_line(const struct fl__job *job, char *out, size_t size)
 {
-    const struct fl__view *view = fl__member_find(survey, job->peer);
-    if (strcmp(job->kind, "give") != 0 || view == NULL || !view->answers)
-        return false;
-    if (job->size > 0 && job->done >= job->size) /* It has all, and whoever gave it has not forgotten yet. */
-        return true;
-    for (unsigned k = 0; k < view->job_count; k++)
-        if (strcmp(view->jobs[k].kind, "get") == 0)
-            return true;
-    return false;
+    format_job(job, true, out, size);
 }
 
-void fl__jobs_print(const struct fl__survey *survey, FILE *out, const char *before, const char *behind)
+const struct fl__job *fl__job_of_repair(const struct fl__survey *survey, const struct fl__view *member,
+                                        const char **from)
+{
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
+        for (const struct fl__job *job = view->jobs; view->answers && job < view->jobs + view->job_count;
+             job++) {
+            *from = view == member ? job->peer : view->name;
+            if (view == member ? strcmp(job->kind, "get") == 0 || strcmp(job->kind, "load") == 0
+                               : !member->answers && member->is_up && strcmp(job->kind, "give") == 0 &&
+                                     strcmp(job->peer, member->name) == 0)
+                return job;
+        }
+    *from = member->entries.peer;
+    return member->is_up && member->entries.size != 0 ? &member->entries : NULL;
+}
+
+/* A receiver that answers reports its transfer itself. A sender also lists transfers that have just ended. */
+static bool is_hidden(const struct fl__survey *survey, const struct fl__job *job)
+{
+    const struct fl__view *view = fl__member_find(survey, job->peer);
+    return strcmp(job->kind, "give") == 0 && view != NULL && view->successor.id[0] == '\0' &&
+           (view->answers || !view->is_up);
+}
+
+/* A line that is too wide for the terminal omits the rate. */
+static void print_job(const struct fl__view *view, const struct fl__job *job, FILE *out)
 {
     char line[FL__JOB_LINE_SIZE];
+    format_job(job, true, line, sizeof line);
+    if (isatty(STDOUT_FILENO) == 1 &&
+        strlen("  : ") + strlen(view->name) + fl__text_width(line) >= fl__terminal_width())
+        format_job(job, false, line, sizeof line);
+    fprintf(out, "  %s: %s\n", view->name, line);
+}
+
+void fl__jobs_print(const struct fl__survey *survey, FILE *out)
+{
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         for (unsigned k = 0; view->answers && k < view->job_count; k++) {
-            if (is_told_by_peer(survey, &view->jobs[k]))
-                continue;
-            fl__job_line(&view->jobs[k], line, sizeof line);
-            fprintf(out, "%s%s: %s%s", before, view->name, line, behind);
+            if (!is_hidden(survey, &view->jobs[k]))
+                print_job(view, &view->jobs[k], out);
         }
+        const char *from;
+        if (fl__job_of_repair(survey, view, &from) == &view->entries)
+            print_job(view, &view->entries, out);
     }
 }
 

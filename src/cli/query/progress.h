@@ -9,12 +9,17 @@
 
 struct fl__job;
 struct fl__survey;
+struct fl__view;
 
 #define FL__JOB_LINE_SIZE 320
 /* Formats one job as a line with a bar. */
 void fl__job_line(const struct fl__job *job, char *out, size_t size);
-/* Prints the jobs of all nodes, each between these two texts. */
-void fl__jobs_print(const struct fl__survey *survey, FILE *out, const char *before, const char *behind);
+/* The current step of a member's repair, or NULL. *from is the sender's name, which is empty for a load. */
+const struct fl__job *fl__job_of_repair(const struct fl__survey *survey, const struct fl__view *member,
+                                        const char **from);
+const char *fl__job_method(const struct fl__job *job); /* "entries", "snapshot", "database" or "load". */
+/* Prints the jobs and repairs of all nodes, each on an indented line. */
+void fl__jobs_print(const struct fl__survey *survey, FILE *out);
 
 /* The progress line on stderr while a command waits. It begins as zeros. */
 struct fl__progress {

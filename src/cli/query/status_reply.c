@@ -73,6 +73,7 @@ static void read_jobs(const cJSON *json, struct fl__view *view)
         job->done = fl__json_integer(item, "done");
         job->size = fl__json_integer(item, "size");
         job->time_us = fl__json_integer(item, "time_us");
+        job->is_database = strcmp(view->state_kind, "disk") == 0;
     }
 }
 
@@ -282,6 +283,11 @@ static void note_member(const struct member *member, struct fl__survey *survey, 
     view->is_replacing = member->replaces[0] != '\0';
     view->has_match = member->has_match;
     view->match = member->match;
+    view->entries = (struct fl__job){.kind = "entries",
+                                     .done = member->repair_done,
+                                     .size = member->repair_total,
+                                     .time_us = member->repair_time_us};
+    memcpy(view->entries.peer, own->name, sizeof own->name);
 }
 
 /* ---------------------------------------------------------------------------- zones and preferred leaders */

@@ -57,6 +57,7 @@ struct fl__vitals {
 struct fl__job {
     char kind[8], peer[FL_NAME_MAX];
     uint64_t done, size, time_us;
+    bool is_database; /* The node keeps its state on disk. */
 };
 
 /* A member that forwards requests to another one. */
@@ -100,8 +101,9 @@ struct fl__view {
         bool connected;
     } successor;
     char id_listed[24], address_listed[FL_ADDRESS_MAX]; /* Of the member that has this name; or empty. */
-    uint64_t named_in; /* The term of the leader that named it as a member; 0: none has. */
-    uint64_t match;    /* Up to here it holds the leader's log. */
+    uint64_t named_in;      /* The term of the leader that named it as a member; 0: none has. */
+    uint64_t match;         /* Up to here it holds the leader's log. */
+    struct fl__job entries; /* Its repair from that log; size 0: there is none. */
     struct fl__vitals vitals;
     struct fl__view_placement placement;
     /* A leader found that it lacked entries that it had acknowledged: so long ago, 0: none did; and its last

@@ -47,6 +47,22 @@ static void add_snapshots(cJSON *json, const struct fl__view *view)
     }
 }
 
+static cJSON *repair_as_json(const struct fl__survey *survey, const struct fl__view *view)
+{
+    const char *from;
+    const struct fl__job *job = fl__job_of_repair(survey, view, &from);
+    if (job == NULL)
+        return cJSON_CreateNull();
+    cJSON *json = cJSON_CreateObject();
+    cJSON_AddStringToObject(json, "method", fl__job_method(job));
+    fl__json_add_text(json, "from", from);
+    fl__json_add_integer(json, "done", job->done);
+    const bool has_total = job->size != 0 && job->done <= job->size;
+    fl__json_add_number(json, "total", has_total, job->size);
+    fl__json_add_number(json, "percent", has_total, has_total ? job->done * 100 / job->size : 0);
+    return json;
+}
+
 static void add_machine(cJSON *json, const struct fl__view *view)
 {
     fl__json_add_number(json, "application_version", view->has_application_version,
@@ -114,6 +130,7 @@ static cJSON *node_as_json(const struct fl__survey *survey, const struct fl__vie
     fl__json_add_text(json, "problem", view->problem.text);
     fl__placement_add_member(json, view);
     add_snapshots(json, view);
+    cJSON_AddItemToObject(json, "repair", repair_as_json(survey, view));
     add_machine(json, view);
     return json;
 }
@@ -544,7 +561,7 @@ void fl__status_notes(const struct fl__survey *survey, const char *options, FILE
     print_machines(survey, out);
     print_refusals(survey, out);
     fl__status_findings(survey, program, options, noted, out);
-    fl__jobs_print(survey, out, "  ", "\n");
+    fl__jobs_print(survey, out);
     print_disks(survey, out);
     print_users(survey, out);
     print_preference(survey, out);

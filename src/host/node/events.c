@@ -45,7 +45,16 @@ struct fl__teller {
     bool is_founded, is_ready, is_catching_up, is_log_full;
 };
 
+/* A leader's uninterrupted stream of entries to a member. It is a repair until the member has caught up. */
+struct stream {
+    uint64_t offset; /* nextIndex minus the entries sent. It changes only when nextIndex jumps. */
+    fl_index after;  /* The stream began after this entry. */
+    fl_index goal;   /* The commit index at `goal_at`; 0: the member has caught up. */
+    fl_time_us began_at, goal_at;
+};
+
 struct fl__node_events {
+    struct stream streams[FL__SLOTS_MAX];
     struct fl__noticed noticed;
     struct fl__teller teller;
     uint64_t leader_changes;
@@ -132,12 +141,48 @@ static void tell_lost_election(struct fl_node *node, fl_term term)
 
 /* ---------------------------------------------------------------------------- making logs like this one's */
 
+/* A conflict, lost entries and a snapshot all make nextIndex jump, and so begin a new stream. The member has
+ * caught up when it reaches a commit index within an election time-out, like a learner (thesis §4.2.1). */
+static void track_stream(struct fl_node *node, const struct fl__slot *slot, bool is_new)
+{
+    struct stream *stream = &node->events->streams[slot - node->transport.slots];
+    struct fl_peer_status peer;
+    if (!fl__node_peer(node, slot->member.id, &peer))
+        return;
+    const uint64_t offset = peer.next - peer.entries_sent;
+    const fl_index commit = node->status.commit;
+    if (is_new || offset != stream->offset) {
+        *stream =
+            (struct stream){offset, peer.next - 1, peer.next <= commit ? commit : 0, node->now, node->now};
+    } else if (stream->goal != 0 && peer.match >= stream->goal) {
+        const bool is_late = node->now - stream->goal_at > node->options.election_timeout_us;
+        stream->goal = is_late && peer.match < commit ? commit : 0;
+        stream->goal_at = node->now;
+    }
+}
+
+struct fl__repair_progress fl__events_repair(const struct fl_node *node, const struct fl_node_peer *peer)
+{
+    for (uint32_t k = 0; node->status.role == FL_LEADER && k < node->transport.slot_count; k++) {
+        const struct fl__slot *slot = &node->transport.slots[k];
+        const struct stream *stream = &node->events->streams[k];
+        if (slot->is_up && slot->member.id == peer->member.id && stream->goal != 0 &&
+            peer->next > stream->after + 1)
+            return (struct fl__repair_progress){
+                .done = peer->match > stream->after ? peer->match - stream->after : 0,
+                .total = node->status.commit - stream->after,
+                .time_us = node->now - stream->began_at};
+    }
+    return (struct fl__repair_progress){0};
+}
+
 /* From now on the member is followed. `has`: it lacks nothing if it has all up to here. */
 static void follow(struct fl_node *node, struct fl__slot *slot, fl_index has)
 {
     struct fl_peer_status peer;
     if (!slot->used || !slot->member.id_known || !fl__node_peer(node, slot->member.id, &peer))
         return;
+    track_stream(node, slot, true);
     slot->replica->repair_from = peer.next;
     slot->replica->repair_to = node->status.last;
     slot->replica->repair_sent = peer.entries_sent;
@@ -244,8 +289,10 @@ static void maybe_tell_catching_up(struct fl_node *node, const struct fl_message
 
 void fl__events_received(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message)
 {
-    if (message->type == FL_MSG_APPEND_REPLY && node->status.role == FL_LEADER)
+    if (message->type == FL_MSG_APPEND_REPLY && node->status.role == FL_LEADER) {
+        track_stream(node, slot, false);
         maybe_tell_repair(node, slot);
+    }
     if (message->type != FL_MSG_APPEND || message->term != node->status.term)
         return;
     node->health.leader_commit = message->commit;

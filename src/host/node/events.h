@@ -9,6 +9,7 @@
 
 struct fl__slot;
 struct fl_node;
+struct fl_node_peer;
 
 FL_MUST_USE int fl__node_events_create(struct fl_node *node); /* FL_ENOMEM */
 void fl__node_events_destroy(struct fl_node *node);
@@ -27,5 +28,13 @@ void fl__events_log_full(struct fl_node *node); /* A command was refused because
 void fl__events_notice(struct fl_node *node);
 
 uint64_t fl__events_leader_changes(const struct fl_node *node); /* Since the start. */
+
+/* The repair of a member from this leader's log, in entries. All is 0 while the member is disconnected, waits
+ * for a snapshot, or merely lags. */
+struct fl__repair_progress {
+    uint64_t done, total;
+    fl_time_us time_us;
+};
+struct fl__repair_progress fl__events_repair(const struct fl_node *node, const struct fl_node_peer *peer);
 
 #endif

@@ -2,6 +2,7 @@
  * fields, and by the texts only for nodes before 0.5.0. */
 #include "base/json.h"
 #include "cli/query/older_status.h"
+#include "cli/query/progress.h"
 #include "cli/query/status_reply.h"
 #include "server/monitor/status.h"
 #include "support/doctor_exam.h"
@@ -147,12 +148,40 @@ static void test_doctor_advises_a_new_snapshot_while_the_newest_one_is_unusable(
     }
 }
 
+static void assert_progress(const char *expected)
+{
+    char text[400] = "";
+    FILE *out = fmemopen(text, sizeof text, "w");
+    assert_non_null(out);
+    read_overview();
+    fl__survey_judge(&survey);
+    fl__jobs_print(&survey, out);
+    fclose(out);
+    assert_string_equal(text, expected);
+}
+
+static void test_a_repair_shows_its_current_step_while_the_member_is_up(void **state)
+{
+    (void)state;
+    struct fl_node_status *node = &overview.common.node;
+    node->peers[1].up = true;
+    assert_progress("");
+    overview.common.repairs[1] = (struct fl__repair_progress){.done = 600, .total = 1500, .time_us = 2000000};
+    assert_progress("  n2: entries ← n1  ████         40 %  600 of 1,500  300/s  3.0 s left\n");
+    node->jobs[0] = (struct fl_node_job){.kind = FL_JOB_GIVE, .peer = "n2", .done = 2048, .time_us = 1000000};
+    (void)snprintf(overview.common.state_kind, sizeof overview.common.state_kind, "disk");
+    assert_progress("  n1: database → n2  2 KiB  2 KiB/s\n");
+    node->peers[1].is_silent = true;
+    assert_progress("");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_the_status_has_each_released_field_once, make_overview),
         cmocka_unit_test_setup(test_the_program_reads_what_the_server_writes, make_overview),
         cmocka_unit_test_setup(test_faults_are_known_by_their_fields_in_any_words, make_overview),
+        cmocka_unit_test_setup(test_a_repair_shows_its_current_step_while_the_member_is_up, make_overview),
         cmocka_unit_test(test_faults_of_an_older_node_are_known_by_its_texts),
         cmocka_unit_test(test_doctor_advises_a_new_snapshot_while_the_newest_one_is_unusable),
     };

@@ -549,40 +549,6 @@ static void test_the_picture_keeps_to_its_width(void **state)
 
 /* ---------------------------------------------------------------------------------------------- snapshots */
 
-#define JOB(kind, peer, done, size)                                                                          \
-    "{\"kind\":\"" kind "\",\"peer\":\"" peer "\",\"done\":" #done ",\"size\":" #size ",\"time_us\":1000000}"
-
-static void test_long_work_and_who_takes_no_clients_stand_in_status(void **state)
-{
-    (void)state;
-    struct played nodes[] = {{.name = "a",
-                              .leads = true,
-                              .commit = 3,
-                              .terms = "111",
-                              .more = "\"jobs\":[" JOB("give", "c", 1, 9) "],"},
-                             {.name = "b",
-                              .commit = 3,
-                              .terms = "111",
-                              .more = "\"drained\":true,\"jobs\":[" JOB("save", "", 2048, 0) "],"},
-                             {.name = "c",
-                              .commit = 3,
-                              .terms = "111",
-                              .more = "\"jobs\":[" JOB("get", "a", 1048576, 4194304) "],"}};
-    int code;
-    played_start(nodes, 3);
-    char *text = RUN("status", nodes[0].port, &code, "-o", "text");
-    assert_int_equal(code, FL__EXIT_OK);
-    assert_says(text, "  accepts no clients\n");
-    assert_says(text, "  b: takes a snapshot  2 KiB  2 KiB/s\n");
-    assert_says(text, "  c: snapshot ← a  ██▌          25 %  1 MiB of 4 MiB  1 MiB/s  3.0 s left\n");
-    assert_null(strstr(text, "→"));
-    free(text);
-    text = RUN("status", nodes[0].port, &code, "-o", "json");
-    assert_says(text, "\"kind\":\t\"get\"");
-    free(text);
-    played_stop(nodes, 3);
-}
-
 static void test_entries_in_a_snapshot_are_told_as_such(void **state)
 {
     (void)state;
@@ -759,7 +725,6 @@ int main(void)
         cmocka_unit_test(test_a_node_that_has_just_started_belongs_to_the_cluster),
         cmocka_unit_test(test_a_survey_knows_when_it_heard_each_node),
         cmocka_unit_test(test_events_of_all_nodes_are_one_story),
-        cmocka_unit_test(test_long_work_and_who_takes_no_clients_stand_in_status),
         cmocka_unit_test(test_entries_in_a_snapshot_are_told_as_such),
         cmocka_unit_test(test_snapshot_and_drain_say_when_they_are_done),
         cmocka_unit_test(test_a_snapshot_counts_only_after_the_leaders_whole_log),

@@ -10,6 +10,7 @@
 // cmocka wants the four headers above before its own.
 #include <cmocka.h>
 
+#include "admin/monitor/overview.h"
 #include "support/nodes.h"
 
 static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
@@ -416,6 +417,107 @@ static void test_who_comes_back_far_behind_says_that_it_catches_up(void **state)
     end(&nodes);
 }
 
+static struct fl__repair_progress repair_of(struct nodes *nodes, uint32_t leader, uint32_t member)
+{
+    struct fl__node_overview overview;
+    fl__overview_of_node(nodes->hosts[leader].node, &overview);
+    return overview.repairs[member];
+}
+
+static void write_entries(struct nodes *nodes, uint32_t leader, uint32_t count)
+{
+    nodes->command_size = 2000;
+    for (uint32_t k = 0; k < count; k++)
+        (void)nodes_propose(nodes, leader);
+    nodes_run(nodes, NODES_SECOND / 2);
+}
+
+/* Runs until the member has all entries. Returns the last progress that the leader has shown. */
+static struct fl__repair_progress watch_repair(struct nodes *nodes, uint32_t leader, uint32_t member)
+{
+    struct fl__repair_progress last = {0};
+    const fl_index commit = nodes_status(nodes, leader).commit;
+    for (uint32_t step = 0; nodes_status(nodes, leader).peers[member].match < commit; step++) {
+        assert_true(step < 50000);
+        const struct fl__repair_progress now = repair_of(nodes, leader, member);
+        assert_true(now.done >= last.done && now.total >= last.total);
+        if (now.total != 0)
+            assert_true(now.done < now.total);
+        last = now;
+        nodes_run(nodes, 200);
+    }
+    assert_int_equal(repair_of(nodes, leader, member).total, 0);
+    return last;
+}
+
+static void test_the_repair_of_a_deposed_leader_counts_from_the_fork(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 3, 70);
+    const uint32_t old = part_logs(&nodes, 40), leader = nodes_await_leader(&nodes);
+    write_entries(&nodes, leader, 500);
+    assert_int_equal(repair_of(&nodes, leader, old).total, 0);
+    assert_int_equal(nodes_open(&nodes, old), FL_OK);
+    const struct fl__repair_progress last = watch_repair(&nodes, leader, old);
+    assert_int_equal(last.total, nodes_status(&nodes, leader).commit - 1);
+    assert_true(last.done > 0 && last.time_us > 0);
+    end(&nodes);
+}
+
+static void test_a_repair_counts_only_the_entries_after_its_snapshot(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 3, 6);
+    const uint32_t leader = nodes_await_leader(&nodes), late = (leader + 1) % 3;
+    nodes_crash(&nodes, late, FL__SURVIVES_ALL, 0);
+    for (uint32_t k = 0; k < 3; k++) {
+        write_entries(&nodes, leader, 200);
+        nodes_snapshot(&nodes);
+    }
+    write_entries(&nodes, leader, 10);
+    assert_int_equal(nodes_open(&nodes, late), FL_OK);
+    assert_int_equal(watch_repair(&nodes, leader, late).total, 10);
+    assert_int_equal(nodes_status(&nodes, late).snapshots_installed, 1);
+    end(&nodes);
+}
+
+static void test_a_long_repair_includes_the_entries_that_were_written_meanwhile(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 3, 6);
+    const uint32_t leader = nodes_await_leader(&nodes), late = (leader + 1) % 3;
+    nodes_run(&nodes, NODES_SECOND);
+    nodes_crash(&nodes, late, FL__SURVIVES_ALL, 0);
+    write_entries(&nodes, leader, 300);
+    assert_int_equal(nodes_open(&nodes, late), FL_OK);
+    for (uint32_t step = 0; step < 50000 && repair_of(&nodes, leader, late).done == 0; step++)
+        nodes_run(&nodes, 200);
+    assert_int_equal(repair_of(&nodes, leader, late).total, 300);
+    nodes_link(&nodes, leader, late, false);
+    write_entries(&nodes, leader, 300);
+    nodes_run(&nodes, nodes.options.election_timeout_us);
+    nodes_link(&nodes, leader, late, true);
+    assert_int_equal(watch_repair(&nodes, leader, late).total, 600);
+    end(&nodes);
+}
+
+static void test_a_member_that_lags_is_not_shown_as_being_repaired(void **state)
+{
+    struct nodes nodes;
+    (void)state;
+    begin(&nodes, 3, 6);
+    const uint32_t leader = nodes_await_leader(&nodes), late = (leader + 1) % 3;
+    nodes_link(&nodes, late, leader, false);
+    write_entries(&nodes, leader, 100);
+    assert_true(nodes_status(&nodes, leader).peers[late].match + 100 <= nodes_status(&nodes, leader).commit);
+    nodes_link(&nodes, late, leader, true);
+    assert_int_equal(watch_repair(&nodes, leader, late).total, 0);
+    end(&nodes);
+}
+
 /* ------------------------------------------------------------------------------------------------ trouble */
 
 static void test_a_full_log_is_told_once(void **state)
@@ -491,6 +593,10 @@ int main(void)
         cmocka_unit_test(test_a_conflict_is_told_before_its_repair),
         cmocka_unit_test(test_a_member_that_lacks_nothing_is_not_repaired),
         cmocka_unit_test(test_who_comes_back_far_behind_says_that_it_catches_up),
+        cmocka_unit_test(test_the_repair_of_a_deposed_leader_counts_from_the_fork),
+        cmocka_unit_test(test_a_repair_counts_only_the_entries_after_its_snapshot),
+        cmocka_unit_test(test_a_long_repair_includes_the_entries_that_were_written_meanwhile),
+        cmocka_unit_test(test_a_member_that_lags_is_not_shown_as_being_repaired),
         cmocka_unit_test(test_a_full_log_is_told_once),
         cmocka_unit_test(test_a_wiped_node_is_refused_and_both_sides_say_so),
         cmocka_unit_test(test_events_are_told_in_the_order_of_their_times_and_no_role_twice),
