@@ -113,6 +113,19 @@ const struct fl__stretch *fl__layout_find(const struct fl__layout *layout, fl_in
     return &layout->stretches[low];
 }
 
+size_t fl__layout_span(const struct fl__layout *layout, fl_index index, uint32_t count_max, size_t size_max)
+{
+    const struct fl__stretch *first = fl__layout_find(layout, index);
+    const struct fl__stretch *end = layout->stretches + layout->stretch_count;
+    size_t size = size_max;
+    for (const struct fl__stretch *next = first + 1; next < end && next->segment == first->segment; next++) {
+        if (next->offset - first->offset > size_max || next->first - index > count_max)
+            return size;
+        size = (size_t)(next->offset - first->offset);
+    }
+    return layout->segments[first->segment].end - first->offset <= size_max ? size_max : size;
+}
+
 struct fl__segment *fl__layout_current(const struct fl__layout *layout)
 {
     return layout->segment_count > layout->leaving_count ? &layout->segments[layout->segment_count - 1]

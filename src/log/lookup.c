@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PIECE_SIZE ((size_t)256 << 10)
+#define PIECE_SIZE ((size_t)320 << 10)
 #define ENTRIES_MAX 1024
 #define RECORD_MAX (fl__record_size(FL_COMMAND_MAX + FL__ENVELOPE_SIZE))
 
@@ -22,6 +22,7 @@ struct job {
     size_t size, capacity;
     size_t page;    /* Where in the piece, if it is read page by page. */
     uint64_t taken; /* Bytes of bodies. */
+    struct fl__slab *slab;
     struct fl_io_op op;
 };
 
@@ -31,6 +32,7 @@ static void finish(struct job *job, int result)
     read->result = read->entry_count > 0 ? FL_OK : result;
     struct fl__wal *wal = job->wal;
     const uint64_t number = job->segment.number;
+    fl__slab_close(&job->slab);
     free(job->data);
     free(job);
     read->done(read);
@@ -61,14 +63,16 @@ static int take(struct job *job, size_t at, const struct fl__record *record)
         return FL_OK;
     if (fl__wal_term_at(job->wal, wanted) != record->term)
         return FL_ESTALE;
-    if (!fl__record_is_body_good(data, record))
-        return lose(job, record, job->offset + at);
     int error;
     struct fl__entry *entry =
-        fl__entry_decode(NULL, record->index, record->term, (enum fl_entry_kind)record->kind,
+        fl__entry_decode(&job->slab, record->index, record->term, (enum fl_entry_kind)record->kind,
                          data + FL__RECORD_COPY, record->size, &error);
     if (!entry)
         return error == FL_ENOMEM ? FL_ENOMEM : FL_EDAMAGED;
+    if (entry->checksum != record->body_checksum) {
+        fl__entry_release(entry);
+        return lose(job, record, job->offset + at);
+    }
     read->entries[read->entry_count++] = entry;
     job->taken += entry->size;
     fl__wal_regained(job->wal, entry->index);
@@ -224,7 +228,7 @@ void fl__wal_read(struct fl__wal *wal, struct fl__wal_read *read)
         result = FL_ENOMEM;
     if (result == FL_OK) {
         *job = (struct job){.wal = wal, .read = read, .segment = segment};
-        read_piece(job, offset, PIECE_SIZE);
+        read_piece(job, offset, fl__layout_span(&wal->layout, read->first, ENTRIES_MAX, PIECE_SIZE));
         return;
     }
     free(job);

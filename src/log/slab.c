@@ -3,7 +3,7 @@
  * The cache releases entries in the order of their arrival. So they are allocated side by side in slabs, and
  * a slab is freed with its last entry. That is faster than one malloc() for each entry, and keeps short-lived
  * entries from fragmenting the heap between long-lived keys. One referenced entry pins its whole slab. So
- * large entries, and entries that are not for a cache, get their own allocation. */
+ * large entries, and entries that are made singly, get their own allocation. */
 #include "log.h"
 #include <stdlib.h>
 

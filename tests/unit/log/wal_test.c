@@ -356,6 +356,60 @@ static void test_log_of_another_node_is_refused(void **unused)
     fl__disk_destroy(disk);
 }
 
+static const struct fl_io_vtable *plain_vtable;
+static uint64_t read_size;
+
+static void count_read(struct fl_io *io, struct fl_io_op *op, struct fl_io_file *file, void *data,
+                       size_t size, uint64_t offset)
+{
+    read_size += size;
+    plain_vtable->read(io, op, file, data, size, offset);
+}
+
+static void release_read(struct fl__wal_read *read)
+{
+    assert_int_equal(read->result, FL_OK);
+    for (uint32_t k = 0; k < read->entry_count; k++) {
+        assert_int_equal(read->entries[k]->index, read->first + k);
+        fl__entry_release(read->entries[k]);
+    }
+    free(read->entries);
+}
+
+static void test_consecutive_reads_repeat_no_byte(void **unused)
+{
+    (void)unused;
+    const size_t sizes[] = {1, 300, 10000};
+    for (size_t k = 0; k < sizeof sizes / sizeof *sizes; k++) {
+        const fl_index last = 1500000 / fl__record_size(FL__ENVELOPE_SIZE + sizes[k]);
+        struct machine machine;
+        struct fl__disk *disk = fl__disk_create();
+        boot(&machine, disk);
+        machine.segment_size = 1 << 20;
+        assert_int_equal(open_log(&machine), FL_OK);
+        for (fl_index index = 1; index <= last; index++)
+            append_plain(&machine, index, sizes[k]);
+        uint64_t written_size = 0;
+        for (uint32_t n = 0; n < machine.wal->layout.segment_count; n++)
+            written_size += machine.wal->layout.segments[n].end;
+
+        plain_vtable = machine.io->vtable;
+        struct fl_io_vtable counting = *plain_vtable;
+        counting.read = count_read;
+        machine.io->vtable = &counting;
+        read_size = 0;
+        struct fl__wal_read read = {.first = 1, .last = last, .size_max = 1 << 20, .done = release_read};
+        for (; read.first <= last; read.first += read.entry_count) {
+            fl__wal_read(machine.wal, &read);
+            fl__world_run(machine.world);
+        }
+        machine.io->vtable = plain_vtable;
+        assert_in_range(read_size, last * sizes[k], written_size);
+        halt(&machine);
+        fl__disk_destroy(disk);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -369,6 +423,7 @@ int main(void)
         cmocka_unit_test(test_log_survives_lives_that_end_in_any_way),
         cmocka_unit_test(test_failed_sync_is_never_trusted),
         cmocka_unit_test(test_log_of_another_node_is_refused),
+        cmocka_unit_test(test_consecutive_reads_repeat_no_byte),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
