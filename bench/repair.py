@@ -9,8 +9,9 @@ import socket
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from typing import BinaryIO, NamedTuple
 
@@ -145,10 +146,20 @@ def leave_behind(cluster: Cluster, case: Case, name: str) -> int:
     return absent
 
 
+@contextmanager
+def writing(cluster: Cluster, case: Case) -> Iterator[None]:
+    commit, log = cluster.status(cluster.leader).commit, cluster.work / "load.log"
+    with running([*cluster.load_command(), "--size", str(case.value_size), "--keys", str(case.keys),
+                  "--rate", str(WRITES_PER_SECOND), "--seconds", str(LIMIT_S)], log) as writer:
+        wait_for(lambda: cluster.status(cluster.leader).commit > commit, "the first write")
+        yield
+        if writer.poll() is not None:
+            sys.exit(f"error: the writes ended early: {log.read_text()}")
+
+
 def repair(cluster: Cluster, case: Case, member: int) -> Repair:
-    before = cluster.status(cluster.leader)
-    received, cpu, began = cluster.received(member), cluster.cpu_seconds(), time.monotonic()
-    samples = [(began, 0)]
+    before, received = cluster.status(cluster.leader), cluster.received(member)
+    samples: list[tuple[float, int]] = []
 
     def has_applied(index: int) -> bool:
         is_done = cluster.status(member).applied >= index
@@ -157,15 +168,11 @@ def repair(cluster: Cluster, case: Case, member: int) -> Repair:
             samples.append((time.monotonic(), size))
         return is_done
 
-    cluster.connect(case.trip_ms)
-    with ExitStack() as stack:
-        if case.load == "writes":
-            writer = stack.enter_context(running(
-                [*cluster.load_command(), "--mode", "set", "--size", str(case.value_size), "--keys", str(case.keys),
-                 "--rate", str(WRITES_PER_SECOND), "--seconds", str(LIMIT_S)], cluster.work / "load.log"))
+    with writing(cluster, case) if case.load == "writes" else nullcontext():
+        cpu, began = cluster.cpu_seconds(), time.monotonic()
+        samples.append((began, 0))
+        cluster.connect(case.trip_ms)
         wait_for(lambda: has_applied(before.commit), "the repair")
-        if case.load == "writes" and writer.poll() is not None:
-            sys.exit(f"error: the writes ended early: {(cluster.work / 'load.log').read_text()}")
     wait_for(lambda: has_applied(cluster.status(cluster.leader).commit), "the writes during the repair")
     used = [now - then for now, then in zip(cluster.cpu_seconds(), cpu)]
     after = cluster.status(cluster.leader)

@@ -224,10 +224,16 @@ class Fairlead(Cluster):
                 if (answer := replies.read(len(expected))) != expected:
                     sys.exit(f"error: a write was refused: {answer[answer.find(b'-'):][:200]!r}")
 
+    def settle(self, member: int) -> None:
+        super().settle(member)
+        wait_for(lambda: b"rdb_bgsave_in_progress:0" in self.ask(member, "INFO persistence"), "the end of a snapshot")
+
     def snapshot(self, members: list[int]) -> None:
         """`fairlead snapshot` would wait for a stopped member."""
+        self.settle(self.leader)
         commit = self.status(self.leader).commit
-        self.ask(self.leader, "BGSAVE SCHEDULE")
+        if self.metric(self.leader, "raft_snapshot_index") < commit:
+            self.ask(self.leader, "BGSAVE SCHEDULE")
         wait_for(lambda: all(self.metric(k, "raft_snapshot_index") >= commit for k in members), "a snapshot")
 
 
