@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
-from typing import BinaryIO, NamedTuple
+from typing import IO, NamedTuple
 
 from cluster import MIB, remark
 from repair_nodes import LIMIT_S, MEMBERS, Cluster, Etcd, Fairlead, relay, running, wait_for
@@ -76,14 +76,14 @@ class Repair(NamedTuple):
     transfer_seconds: float
 
 
-def send_file(source: BinaryIO, port: int) -> None:
+def send_file(source: IO[bytes], port: int) -> None:
     buffer = memoryview(bytearray(MIB))
     with socket.create_connection(("127.0.0.1", port), LIMIT_S) as link:
         while size := os.readv(source.fileno(), [buffer]):
             link.sendall(buffer[:size])
 
 
-def copy_file(source: BinaryIO, work: Path, port: int) -> tuple[float, float]:
+def copy_file(source: IO[bytes], work: Path, port: int) -> tuple[float, float]:
     """Returns the CPU time of both ends, and the duration."""
     buffer = memoryview(bytearray(MIB))
     source.seek(0)
@@ -192,6 +192,7 @@ def measure(cluster: Cluster, case: Case, name: str) -> None:
         size = cluster.metric(cluster.leader, "snapshot_bytes")
         show(f"{name}.state", size / MB, "MB")
     copy_cpu, copy_seconds = plain_copy(cluster.work, cluster.port(len(MEMBERS)), size, case.trip_ms)
+    print(f"{name}: {result.sent / MB:.1f} MB, {result.cpu:.2f} s of CPU time, {result.seconds:.2f} s", file=sys.stderr)
     show(f"{name}.sent", result.sent / MB, "MB")
     show(f"{name}.sent.ratio", result.sent / result.missing, "sent/missing")
     show(f"{name}.cpu", result.cpu, "s")
@@ -222,7 +223,6 @@ def main(work: str, port: str, rounds: str, patterns: str, *contestants: str) ->
         with cluster.started():
             fill_state(cluster, cases[0])
             for case in cases:
-                print(f"{time.strftime('%T')} {case}.{name}", file=sys.stderr)
                 measure(cluster, case, f"{case}.{name}")
 
 

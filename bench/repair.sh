@@ -29,7 +29,7 @@
 . "$(dirname "$0")/common.sh"
 : "${BENCH_ETCD:=$tree/conda/bin/etcd}"
 . "$bench/peers.sh"
-cases=${BENCH_CASES:-deposed 1mb 100mb new_keys.large.idle.r0 snapshot.large.idle.r70 small_state.large}
+cases=${BENCH_CASES:-deposed 1mb 100mb.large 100mb.small.idle.r0 new_keys.large.idle.r0 snapshot.large.idle.r70 small_state.large}
 command -v ss >/dev/null || fail "ss is missing: run tools/install-packages bench"
 build_with_library repair
 pairs=${BENCH_PAIRS:-1000}
