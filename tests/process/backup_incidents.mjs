@@ -130,6 +130,20 @@ async function aSlowDownloadGoesOn() {
   await leader.client.set('key:0', '1');
 }
 
+// The first connection that has several open requests for pieces breaks.
+async function aPipelinedDownloadGoesOn() {
+  let isCut = false;
+  const server = await relay(0, () => leader.port, (bytes, { link, isRequest }) => {
+    if (isCut || !isRequest || String(bytes).split('\nBACKUP\r').length < 3) return bytes;
+    isCut = true;
+    return link.cut();
+  });
+  await leader.client.set('key:0', randomBytes(9000000));
+  await save(through(server.address()));
+  assert.ok(isCut, 'the requests are pipelined');
+  await leader.client.set('key:0', '1');
+}
+
 // The follower commits a write before its leader, while the marker of an earlier snapshot is on its way.
 async function aLateLeaderHasTheWrite() {
   starter.job.child.kill('SIGKILL');
@@ -181,6 +195,7 @@ try {
   await aCutOffNodeIsNotAwaited();
   await aLaggingFollowerCatchesUpFirst();
   await aSlowDownloadGoesOn();
+  await aPipelinedDownloadGoesOn();
   await aLateLeaderHasTheWrite();
   await found(500);
   await aDeposedLeaderIsNotBelieved();

@@ -81,8 +81,8 @@ static bool pass_pieces(struct fl__fetch *fetch, const struct fl__ask *ask)
     return true;
 }
 
-/* Copies from one node, until the end or a failure. The first reply shows how many bytes a request yields, and
- * later requests are pipelined. False: the reader takes no more. */
+/* Copies from one node, until the end or a failure. The first reply shows how many bytes a request yields,
+ * and later requests are pipelined. False: the reader takes no more. */
 static bool copy_from(struct fl__fetch *fetch, unsigned node)
 {
     const struct fl__asker *asker = fetch->nodes->asker;

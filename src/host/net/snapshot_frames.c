@@ -9,6 +9,7 @@
  *    16  8  size of the state
  *    24 16  its id
  *    40  8  size of the file's head
+ *    48  8  the sender's last compacted entry, unless that is 0. Members before protocol 8 ignore it
  *
  * ASK wants bytes of its file.
  *     0  8  index
@@ -58,6 +59,8 @@ void fl__snapshot_frame_put_offer(struct fl__buffer *out, const struct fl__offer
     size_t begin = fl__frame_begin(out, FL__FRAME_OFFER);
     put_snapshot(out, &offer->snapshot);
     fl__buffer_number(out, offer->head_size, 8);
+    if (offer->compacted != 0)
+        fl__buffer_number(out, offer->compacted, 8);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -66,6 +69,7 @@ int fl__snapshot_frame_get_offer(const struct fl__frame *frame, struct fl__offer
     struct fl__cursor cursor = fl__cursor_of(frame->meta, frame->meta_size);
     bool is_legal = get_snapshot(&cursor, &out->snapshot);
     out->head_size = fl__cursor_number(&cursor, 8);
+    out->compacted = cursor.left >= 8 ? fl__cursor_number(&cursor, 8) : 0;
     is_legal = is_legal && out->head_size > 0 && out->head_size < UINT32_MAX;
     return cursor.failed || !is_legal ? FL_EMESSAGE : FL_OK;
 }

@@ -21,6 +21,7 @@ struct fl__frame;
 struct fl__offer {
     struct fl__snapshot_id snapshot;
     uint64_t head_size; /* Of one copy of the file's head. */
+    fl_index compacted; /* The sender has the log after this entry. An earlier release gives 0. */
 };
 /* A request for a range of a snapshot's file. */
 struct fl__snapshot_frame_ask {

@@ -9,7 +9,11 @@
  * replace a running transfer while some source answers.
  *
  * The exception is a repair (replace_unreadable.c). It begins without an offer, for a snapshot that this node
- * knows to be committed, and finds the size of the head in the head's first bytes. */
+ * knows to be committed, and finds the size of the head in the head's first bytes.
+ *
+ * If the partial file is of an older snapshot than the offered one, the node finishes the older one, provided
+ * that the leader has the log after it. The members' NOTED frames supply its id. Each id is tried once until
+ * another chunk is stored, so a snapshot that no member can send is soon given up. */
 #include "host/snapshot/receive.h"
 
 #include "host/common/backoff.h"
@@ -35,7 +39,16 @@
 #define HEAD_SIZE_AT 16
 #define HEAD_SIZE_MAX ((uint64_t)64 << 20) /* Of a head whose size no offer has told. */
 
-enum step { IDLE, HEAD, OPENING, OLD, CHUNKS, ENDING, CLOSING, RENAMING, NAMING, REMOVING };
+enum step { IDLE, LISTING, HEAD, OPENING, OLD, CHUNKS, ENDING, CLOSING, RENAMING, NAMING, REMOVING };
+
+/* Why this snapshot is fetched. Only an offer gives the size of the head. */
+enum reason { OFFERED, RESUMED, REPAIR };
+
+/* The file that an interrupted transfer has left. */
+struct partial {
+    fl_index index;               /* 0: there is none. */
+    bool is_tried[FL__SLOTS_MAX]; /* The snapshots of these members did not continue it. */
+};
 
 /* A chunk that was requested. */
 struct part {
@@ -66,7 +79,9 @@ struct fl__snapshot_receiver {
     struct fl_io_buffer buffers[3];
     struct fl__buffer end;
     bool is_given_up;
-    bool is_repair;
+    enum reason reason;
+    struct partial partial;
+    bool is_listed;        /* The directory was searched for the partial file of an earlier process. */
     bool has_seen_damage;  /* Some member sent bytes that did not match their checksum. */
     uint32_t silent_count; /* Time-outs since the last answer. */
     fl_time_us began_at, moved_at, progress_at, fails_until;
@@ -99,8 +114,10 @@ static void become_idle(struct fl_node *node)
     fl__buffer_release(&receiver->end);
     free(receiver->head_bytes);
     free(receiver->has);
-    *receiver =
-        (struct fl__snapshot_receiver){.fails_until = receiver->fails_until, .pause_us = receiver->pause_us};
+    *receiver = (struct fl__snapshot_receiver){.fails_until = receiver->fails_until,
+                                               .pause_us = receiver->pause_us,
+                                               .partial = receiver->partial,
+                                               .is_listed = receiver->is_listed};
     fl__node_wake(node);
 }
 
@@ -235,7 +252,8 @@ static bool is_in_vain(struct fl_node *node)
 {
     const struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
     const struct fl__slot *leader = find_leader(node);
-    if (receiver->is_repair && receiver->step == HEAD) /* A damaged head may name a size beyond the file. */
+    /* A damaged head may name a size beyond the file. */
+    if (receiver->reason != OFFERED && receiver->step == HEAD)
         return receiver->silent_count >= SILENT_MAX;
     return receiver->silent_count >= SILENT_MAX && leader &&
            receiver->has_none[leader - node->transport.slots];
@@ -266,12 +284,13 @@ static bool find_source(struct fl_node *node)
 /* Whether the snapshot is still needed: the log is not committed that far, or has a hole that it covers. */
 static bool is_needed(const struct fl_node *node, fl_index index)
 {
-    if (node->snapshot_tasks->receiver->is_repair)
+    if (node->snapshot_tasks->receiver->reason == REPAIR)
         return fl__snapshot_files_awaits_file(node);
     return index > node->status.commit || (node->snapshots.lacks != 0 && node->snapshots.lacks <= index);
 }
 
-static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__offer *offer, bool is_repair)
+static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__offer *offer,
+                  enum reason reason)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
     struct fl__on_disk_state *on_disk = &node->snapshots.on_disk;
@@ -284,7 +303,9 @@ static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__
     if (!receiver->head_bytes)
         return;
     receiver->step = HEAD;
-    receiver->is_repair = is_repair;
+    receiver->reason = reason;
+    if (offer->snapshot.index > receiver->partial.index)
+        receiver->partial.index = 0;
     receiver->offer = *offer;
     fl__snapshot_files_drop_parts(node, offer->snapshot.index);
     receiver->from = slot;
@@ -299,21 +320,79 @@ static void begin(struct fl_node *node, struct fl__slot *slot, const struct fl__
     ask_again(node);
 }
 
-int fl__snapshot_receive_offered(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
+static void on_name(void *context, const char *name)
+{
+    struct partial *partial = context;
+    fl_index index;
+    bool is_part;
+    if (fl__snapshot_parse_name(name, &index, &is_part) && is_part && index > partial->index)
+        partial->index = index;
+}
+
+/* The snapshot of that entry that a connected member has reported; NULL: there is none. */
+static const struct fl__snapshot_id *find_noted(const struct fl__slot *slot, fl_index index)
+{
+    for (uint32_t k = 0; k < FL__NOTED_MAX && can_ask(slot); k++)
+        if (slot->replica->comparison.noted.list[k].index == index)
+            return &slot->replica->comparison.noted.list[k];
+    return NULL;
+}
+
+/* Continues the partial file in place of the leader's offer. False: that is of no use, or has been tried. */
+static bool resume(struct fl_node *node, struct fl__slot *leader, const struct fl__offer *offer)
+{
+    struct partial *partial = &node->snapshot_tasks->receiver->partial;
+    struct fl__slot *slots = node->transport.slots, *source = NULL;
+    const struct fl__snapshot_id *chosen = NULL;
+    if (partial->index >= offer->snapshot.index || partial->index < offer->compacted ||
+        !is_needed(node, partial->index))
+        return false;
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
+        const uint32_t at = ((uint32_t)(leader - slots) + k) % node->transport.slot_count;
+        const struct fl__snapshot_id *noted = find_noted(&slots[at], partial->index);
+        if (!noted || partial->is_tried[at])
+            continue;
+        if (!chosen) {
+            chosen = noted;
+            source = &slots[at];
+        }
+        /* Unless equal states may give different bytes, another id is that of a diverged state. */
+        partial->is_tried[at] = !node->snapshots.functions.varies || fl__snapshot_is_same(noted, chosen);
+    }
+    if (chosen)
+        begin(node, source, &(struct fl__offer){.snapshot = *chosen, .head_size = HEAD_SIZE_MIN}, RESUMED);
+    return chosen != NULL;
+}
+
+/* The leader repeats an offer that is ignored here. */
+static void take_offer(struct fl_node *node, struct fl__slot *slot, struct fl__offer offer)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
+    if (!node->raft || receiver->step != IDLE || !node->snapshots.is_given || node->release.holds_offers ||
+        fl__snapshot_receive_is_paused(node) || !is_needed(node, offer.snapshot.index))
+        return;
+    /* The leader goes on offering until the last snapshot is recorded here, and acknowledged. */
+    if (node->status.synced < node->status.compacted)
+        return;
+    if (!node->snapshots.is_on_disk && !receiver->is_listed) {
+        receiver->is_listed = true;
+        receiver->offer = offer;
+        receiver->from = slot;
+        receiver->began_at = node->now;
+        node->io->vtable->list(node->io, begin_step(node, LISTING), node->directory, on_name,
+                               &receiver->partial);
+    } else if (node->snapshots.is_on_disk ||
+               (fl__budget_begin_transfer(node) && !resume(node, slot, &offer))) {
+        begin(node, slot, &offer, OFFERED);
+    }
+}
+
+int fl__snapshot_receive_offered(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
+{
     struct fl__offer offer;
     if (fl__snapshot_frame_get_offer(frame, &offer) != FL_OK)
         return FL_EMESSAGE;
-    if (!node->raft || receiver->step != IDLE || !node->snapshots.is_given || node->release.holds_offers ||
-        fl__snapshot_receive_is_paused(node) || !is_needed(node, offer.snapshot.index))
-        return FL_OK;
-    /* The leader goes on offering until the last snapshot is recorded here, and acknowledged. */
-    if (node->status.synced < node->status.compacted)
-        return FL_OK;
-    /* Otherwise a later offer begins it. */
-    if (node->snapshots.is_on_disk || fl__budget_begin_transfer(node))
-        begin(node, slot, &offer, false);
+    take_offer(node, slot, offer);
     return FL_OK;
 }
 
@@ -321,7 +400,7 @@ void fl__snapshot_receive_for_repair(struct fl_node *node, struct fl__slot *slot
                                      const struct fl__snapshot_id *snapshot)
 {
     if (!fl__snapshot_receive_is_paused(node))
-        begin(node, slot, &(struct fl__offer){.snapshot = *snapshot, .head_size = HEAD_SIZE_MIN}, true);
+        begin(node, slot, &(struct fl__offer){.snapshot = *snapshot, .head_size = HEAD_SIZE_MIN}, REPAIR);
 }
 
 /* -------------------------------------------------------------------------------------------- the answers */
@@ -348,7 +427,7 @@ static void distrust(struct fl_node *node, const struct fl__slot *slot)
         return;
     }
     /* Ask for a new snapshot, or the damaged one would be offered for ever. */
-    if (receiver->has_seen_damage && !receiver->is_repair) {
+    if (receiver->has_seen_damage && receiver->reason == OFFERED) {
         node->snapshots.repair.wants_new = true;
         receiver->fails_until = node->now + DAMAGED_PAUSE_US;
     }
@@ -389,7 +468,7 @@ static void take_head(struct fl_node *node, struct fl__slot *slot, const struct 
             ask_for_head(node);
         return;
     }
-    if (receiver->is_repair && resize_head(node))
+    if (receiver->reason != OFFERED && resize_head(node))
         return;
     int result =
         fl__snapshot_decode(receiver->head_bytes, (size_t)receiver->offer.head_size, &receiver->head, &id);
@@ -443,7 +522,10 @@ static void on_written(struct fl_io_op *op)
     part->is_writing = part->is_used = false;
     receiver->writing_count--;
     receiver->used_count--;
-    receiver->had += op->result >= 0;
+    if (op->result >= 0) {
+        receiver->had++;
+        receiver->partial = (struct partial){.index = receiver->offer.snapshot.index};
+    }
     receiver->progress_at = fl__node_now(node);
     fl__node_wake(node);
     if (receiver->is_given_up || node->is_closing)
@@ -506,13 +588,22 @@ int fl__snapshot_receive_take(struct fl_node *node, struct fl__slot *slot, const
 
 /* -------------------------------------------------------------------------------- resuming a partial file */
 
+static void end_check(struct fl_node *node)
+{
+    struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
+    receiver->next = 0;
+    receiver->step = CHUNKS;
+    receiver->moved_at = node->now; /* The source was not asked during the check. */
+    if (receiver->reason == RESUMED && receiver->had == 0)
+        stop(node); /* The newer snapshot costs no more, and needs less of the log. */
+}
+
 static void check_old(struct fl_node *node)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
     struct part *part = &receiver->parts[0];
     if (receiver->next == receiver->count) {
-        receiver->next = 0;
-        receiver->step = CHUNKS;
+        end_check(node);
         return;
     }
     if (!part->bytes)
@@ -529,8 +620,7 @@ static void take_old(struct fl_node *node, int64_t size)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
     if (size <= 0) { /* The end of the partial file. */
-        receiver->next = 0;
-        receiver->step = CHUNKS;
+        end_check(node);
         return;
     }
     bool is_good = (size_t)size == size_of(receiver, receiver->next) &&
@@ -571,7 +661,11 @@ static void on_step(struct fl_io_op *op)
     fl__node_wake(node);
     if (receiver->step == OPENING && op->result >= 0)
         receiver->file = op->file;
-    if (receiver->step == CLOSING && (receiver->is_given_up || node->is_closing))
+    if (receiver->step == LISTING) {
+        receiver->step = IDLE;
+        if (!node->is_closing)
+            take_offer(node, receiver->from, receiver->offer);
+    } else if (receiver->step == CLOSING && (receiver->is_given_up || node->is_closing))
         become_idle(node);
     else if (op->result < 0 && receiver->step != OLD)
         fail(node, (int)op->result);
@@ -604,6 +698,7 @@ fl_time_us fl__snapshot_receive_look(struct fl_node *node)
     if (receiver->is_given_up || (receiver->step != HEAD && receiver->step != CHUNKS))
         return UINT64_MAX;
     if (!is_needed(node, receiver->offer.snapshot.index) || is_in_vain(node)) {
+        receiver->partial.index = 0;
         stop(node);
         return UINT64_MAX;
     }
@@ -649,7 +744,8 @@ bool fl__snapshot_receive_is_paused(const struct fl_node *node)
 fl_index fl__snapshot_receive_index(const struct fl_node *node)
 {
     const struct fl__snapshot_receiver *receiver = node->snapshot_tasks->receiver;
-    return receiver->step != IDLE && node->now - receiver->progress_at < fl__sync_time_stretch(node, STILL_US)
+    return receiver->step > LISTING &&
+                   node->now - receiver->progress_at < fl__sync_time_stretch(node, STILL_US)
                ? receiver->offer.snapshot.index
                : 0;
 }

@@ -41,6 +41,8 @@ struct sender {
     uint32_t ask_count;
     uint64_t sent;
     bool is_offering; /* The file is opened to be offered. */
+    /* The file was not offered, and only its head was sent. The member may find it useless. */
+    bool is_tentative;
     fl_time_us began_at, asked_at;
 };
 
@@ -101,6 +103,7 @@ static void open_file(struct sender *sender, const struct fl__snapshot_id *id)
     char path[FL__PATH_MAX];
     sender->id = *id;
     sender->sent = 0;
+    sender->is_tentative = true;
     sender->began_at = sender->asked_at = sender->node->now;
     fl__snapshot_path(sender->node->directory, id->index, false, path, sizeof path);
     sender->node->io->vtable->open(sender->node->io, begin_step(sender, OPENING), path, FL_IO_READ);
@@ -137,12 +140,13 @@ static void offer(struct sender *sender)
     fl__log_matching_send(sender->node, sender->slot, true);
     struct fl__buffer *control = sender->slot->channel ? fl__channel_control(sender->slot->channel) : NULL;
     uint64_t at = fl__snapshot_head_at(sender->id.size);
-    sender->is_offering = false;
+    sender->is_offering = sender->is_tentative = false;
     if (sender->file_size <= at + 1)
         note_unreadable(sender);
     else if (control)
-        fl__snapshot_frame_put_offer(
-            control, &(struct fl__offer){.snapshot = sender->id, .head_size = (sender->file_size - at) / 2});
+        fl__snapshot_frame_put_offer(control, &(struct fl__offer){.snapshot = sender->id,
+                                                                  .head_size = (sender->file_size - at) / 2,
+                                                                  .compacted = sender->node->snapshots.told});
 }
 
 /* Whether the member already has all entries of the open snapshot, but still lacks compacted ones. */
@@ -165,7 +169,11 @@ static void prepare_offer(struct fl_node *node, struct fl__slot *slot)
         return;
     bool is_asked = sender->ask_count > 0 || (sender->sent > 0 && node->now - sender->asked_at <
                                                                       fl__sync_time_stretch(node, QUIET_US));
-    if (sender->step == OPEN && (sender->id.index == newest.index || (is_asked && !is_outdated(sender)))) {
+    if (sender->step == OPEN && sender->id.index != newest.index && sender->is_tentative) {
+        if (sender->ask_count == 0 && slot->state.receiving != sender->id.index)
+            close_file(sender);
+    } else if (sender->step == OPEN &&
+               (sender->id.index == newest.index || (is_asked && !is_outdated(sender)))) {
         offer(sender);
     } else if (sender->step == OPEN) {
         close_file(sender);
@@ -291,6 +299,7 @@ static void send_bytes(struct sender *sender, size_t size)
         sent += part;
     }
     sender->sent += sent;
+    sender->is_tentative &= ask.offset >= sender->id.size;
     fl__snapshot_send_count(node, sent);
     if (node->share.budget && sender->ask_count == 0) { /* The file stays open long after its transfer. */
         free(sender->bytes);

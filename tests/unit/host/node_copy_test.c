@@ -148,3 +148,123 @@ TEST(test_heartbeats_and_commands_pass_a_copy_on_a_narrow_link)
         end(&copy);
     }
 }
+
+TEST(test_a_slow_disk_gets_each_chunk_once)
+{
+    struct copy copy;
+    begin(&copy, false, 6 * MIB);
+    fl__world_set(copy.nodes->world,
+                  &(struct fl__world_settings){.network_time_us_max = 100, .disk_rate = MIB});
+    nodes_open_all(copy.nodes);
+    nodes_must_settle(copy.nodes, 60 * NODES_SECOND);
+    assert_in_range(count_received(&copy), 6 * MIB, 6 * MIB + 20000);
+    end(&copy);
+}
+
+/* ------------------------------------------------------------------------------------------ interruptions */
+
+/* The receiver dies with three quarters of a snapshot, and the others take a newer one. Returns the index of
+ * the older one. */
+static fl_index interrupt(struct copy *copy)
+{
+    begin(copy, false, 2 * MIB);
+    const fl_index index = nodes_status(copy->nodes, copy->leader).snapshot;
+    assert_int_equal(fl_node_catch_up_rate(copy->nodes->hosts[copy->leader].node, MIB), FL_OK);
+    nodes_open_all(copy->nodes);
+    (void)await_received(copy, 3 * MIB / 2);
+    nodes_run(copy->nodes, ROUND_TRIP_US);
+    nodes_kill(copy->nodes, copy->receiver);
+    write_and_save(copy);
+    nodes_run(copy->nodes, 15 * NODES_SECOND); /* The source closes the file. */
+    return index;
+}
+
+static void expect_rest(struct copy *copy, uint64_t size)
+{
+    nodes_open_all(copy->nodes);
+    nodes_must_settle(copy->nodes, 10 * NODES_SECOND);
+    assert_in_range(count_received(copy), size, size + 20000);
+    assert_int_equal(nodes_status(copy->nodes, copy->receiver).snapshots_installed, 1);
+    end(copy);
+}
+
+static void delete_snapshot(struct copy *copy, uint32_t n, fl_index index)
+{
+    struct fl_node *node = copy->nodes->hosts[n].node;
+    struct fl_io_op op = {0};
+    char path[FL__PATH_MAX];
+    fl__snapshot_path(node->directory, index, false, path, sizeof path);
+    node->io->vtable->unlink(node->io, &op, path);
+    assert_int_equal(node->io->vtable->wait(node->io, &op), FL_OK);
+}
+
+TEST(test_an_older_snapshot_is_finished_after_restarts_of_all_members)
+{
+    struct copy copy;
+    (void)interrupt(&copy);
+    nodes_kill(copy.nodes, copy.leader);
+    nodes_kill(copy.nodes, copy.other);
+    expect_rest(&copy, MIB / 2);
+}
+
+TEST(test_an_older_snapshot_is_finished_after_a_partition)
+{
+    struct copy copy;
+    begin(&copy, false, 2 * MIB);
+    assert_int_equal(fl_node_catch_up_rate(copy.nodes->hosts[copy.leader].node, MIB), FL_OK);
+    nodes_open_all(copy.nodes);
+    (void)await_received(&copy, MIB);
+    for (int is_up = 0; is_up < 2; is_up++) {
+        for (uint32_t n = 0; n < 3; n++) {
+            nodes_link(copy.nodes, n, copy.receiver, is_up);
+            nodes_link(copy.nodes, copy.receiver, n, is_up);
+        }
+        if (!is_up)
+            assert_int_equal(fl_node_snapshot(copy.nodes->hosts[copy.leader].node), FL_OK);
+        nodes_run(copy.nodes, 20 * NODES_SECOND);
+    }
+    expect_rest(&copy, 2 * MIB);
+}
+
+TEST(test_an_older_snapshot_is_finished_from_a_follower_or_else_given_up)
+{
+    for (int has_source = 0; has_source < 2; has_source++) {
+        struct copy copy;
+        const fl_index index = interrupt(&copy);
+        delete_snapshot(&copy, copy.leader, index);
+        if (!has_source)
+            delete_snapshot(&copy, copy.other, index);
+        expect_rest(&copy, has_source ? MIB / 2 : 2 * MIB);
+    }
+}
+
+TEST(test_an_older_snapshot_is_given_up_if_its_partial_file_has_no_chunk)
+{
+    struct copy copy;
+    begin(&copy, false, 2 * MIB);
+    struct fl_node *leader = copy.nodes->hosts[copy.leader].node;
+    assert_int_equal(fl_node_catch_up_rate(leader, 1000), FL_OK);
+    nodes_open_all(copy.nodes);
+    (void)await_received(&copy, 1);
+    nodes_run(copy.nodes, ROUND_TRIP_US);
+    assert_int_equal(count_received(&copy), 4096); /* Only the head. */
+    nodes_kill(copy.nodes, copy.receiver);
+    assert_int_equal(fl_node_catch_up_rate(leader, MIB), FL_OK);
+    write_and_save(&copy);
+    nodes_run(copy.nodes, 15 * NODES_SECOND);
+    nodes_open_all(copy.nodes);
+    (void)await_received(&copy, MIB);
+    assert_int_equal(nodes_status(copy.nodes, copy.receiver).jobs[0].index,
+                     nodes_status(copy.nodes, copy.leader).snapshot);
+    end(&copy);
+}
+
+TEST(test_an_older_snapshot_is_given_up_if_the_leader_lacks_the_log_after_it)
+{
+    struct copy copy;
+    const fl_index index = interrupt(&copy);
+    assert_true(fl__wal_keep_newest(copy.nodes->hosts[copy.leader].node->wal));
+    nodes_run(copy.nodes, NODES_SECOND);
+    assert_true(nodes_status(copy.nodes, copy.leader).compacted > index);
+    expect_rest(&copy, 2 * MIB);
+}
