@@ -22,7 +22,8 @@
 #             tail              the entries that the former leader could not commit
 #
 # BENCH_CASES has regular expressions for the beginning of KIND.VALUES.LOAD.TRIP.PROGRAM, such as "1gb.large deposed.*etcd".
-# The default leaves out most of the slow cases; "." runs all. A gigabyte takes up to 10 GB of memory and 25 GB of disk.
+# A repair begins with new connections between all members. That sometimes causes an election, which a remark reports.
+# The default leaves out most of the slow cases; "." runs all. A gigabyte needs about 10 GB of memory and 25 GB of disk.
 #
 # Environment: BENCH_PAIRS (1000), BENCH_SEED (1), BENCH_BUILD (the build tree), BENCH_ROUNDS (1), BENCH_ETCD (that in build/conda).
 : "${BENCH_ROUNDS:=1}"

@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 MEMBERS = (0, 1, 2)
 CLIENT, PEER, RELAY, WEB = range(4)  # The ports of a member.
-ELECTION_TIMEOUT_MS = 3000  # A restart of the relay must not cause an election.
+ELECTION_TIMEOUT_MS = 3000
 LIMIT_S = 300
 TAIL_S = 2  # Less than the election time-out, after which a leader that is cut off steps down.
 TAIL_CLIENTS = 200
