@@ -286,8 +286,8 @@ void fl__layout_truncate_records(struct fl__layout *layout, fl_index from); /* a
 fl_term fl__layout_term(const struct fl__layout *layout, fl_index index);
 /* NULL: not written. */
 const struct fl__stretch *fl__layout_find(const struct fl__layout *layout, fl_index index);
-/* How many bytes to read from the stretch of the written entry `index`, at most size_max. If possible, the read
- * ends where a stretch begins, after at most count_max entries. The next read then repeats no byte. */
+/* How many bytes to read from the stretch of the written entry `index`, at most size_max. If possible, the
+ * read ends where a stretch begins, after at most count_max entries. The next read repeats no byte. */
 size_t fl__layout_span(const struct fl__layout *layout, fl_index index, uint32_t count_max, size_t size_max);
 /* The segment that is written to; NULL: none is in use. */
 struct fl__segment *fl__layout_current(const struct fl__layout *layout);
