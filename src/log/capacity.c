@@ -33,6 +33,29 @@ uint64_t fl__wal_used(const struct fl__wal *wal)
     return (last ? wal->used_before + last->end : 0) + wal->queued_size;
 }
 
+/* Bytes from the beginning of a stretch to the end of the log. */
+static uint64_t measure_from(const struct fl__layout *layout, const struct fl__stretch *stretch)
+{
+    uint64_t size = 0;
+    for (uint32_t k = stretch->segment; k < layout->segment_count; k++)
+        size += layout->segments[k].end - FL__SEGMENT_HEADER;
+    return size + FL__SEGMENT_HEADER - stretch->offset;
+}
+
+uint64_t fl__wal_size_after(const struct fl__wal *wal, fl_index index)
+{
+    const struct fl__layout *layout = &wal->layout;
+    if (layout->stretch_count == 0 || index >= wal->durable_last)
+        return 0;
+    const struct fl__stretch *stretch = fl__layout_find(layout, index + 1);
+    if (!stretch)
+        return measure_from(layout, layout->stretches);
+    const bool is_last = stretch == &layout->stretches[layout->stretch_count - 1];
+    const uint64_t after = is_last ? 0 : measure_from(layout, stretch + 1);
+    const fl_index end = is_last ? wal->durable_last + 1 : stretch[1].first;
+    return after + (measure_from(layout, stretch) - after) * (end - index - 1) / (end - stretch->first);
+}
+
 uint64_t fl__wal_written(const struct fl__wal *wal)
 {
     return wal->written;

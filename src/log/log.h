@@ -416,6 +416,9 @@ uint64_t fl__wal_next_size(const struct fl__wal *wal); /* Of the next file, unle
 /* Bytes of files that hold something, as a whole, but for what is free in the current one. Files that are
  * prepared or spare count against log_size_max, and not here. */
 uint64_t fl__wal_used(const struct fl__wal *wal);
+/* Bytes of the files that the entries after `index` take, as far as these are written and not compacted.
+ * Within 64 KiB, the entries are taken to be of equal size. */
+uint64_t fl__wal_size_after(const struct fl__wal *wal, fl_index index);
 /* Bytes that were written to files since it was opened: entries, and what goes with them. */
 uint64_t fl__wal_written(const struct fl__wal *wal);
 /* Whether files of a log are called so, or its snapshots. */

@@ -340,6 +340,11 @@ static uint64_t hash(const void *state)
     return table->state.sum + table->state.count;
 }
 
+static uint64_t measure_state(void *state)
+{
+    return ((const struct table *)state)->run->size;
+}
+
 static uint64_t checksum(void *state)
 {
     const struct table *table = state;
@@ -401,6 +406,7 @@ static void begin(void *context, struct fl_sim_life *life)
     run->delay_chance = (uint32_t)fl__chance_below(chance, 1001);
     run->resync_chance = fl__chance_is(chance, 300) ? 5 : 0;
     run->functions.tail_size = fl__chance_is(chance, 700) ? fl__chance_octave(chance, 256, 65536) : 0;
+    run->functions.size = run->cell_count % 4 != 1 ? measure_state : NULL;
     if (run->has_batches && !life->options->lasting_faults)
         fl__fatal_entries_draw_for_batches(life);
     run->functions.deferred_checksum = fl__chance_is(chance, 500) ? deferred_checksum : NULL;

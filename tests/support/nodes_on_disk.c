@@ -230,11 +230,18 @@ static void adapt(struct nodes_host *host, struct fl_machine *machine)
     machine->apply_batch = apply_batch;
 }
 
+static uint64_t measure_state(void *state)
+{
+    const struct nodes_host *host = state;
+    return sizeof(struct disk_mark) + host->count * sizeof *host->list + host->nodes->padding;
+}
+
 /* A state that is refused stays as it is, so the test must close the node at once. */
 static void opened(struct nodes_host *host)
 {
     const struct fl_on_disk functions = {.sync = sync_state,
                                          .rewrite = cluster_of(host)->has_rewrite ? rewrite : NULL,
+                                         .size = cluster_of(host)->has_size ? measure_state : NULL,
                                          .open_view = open_view,
                                          .read_view = read_view,
                                          .close_view = close_view,

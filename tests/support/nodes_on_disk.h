@@ -41,7 +41,7 @@ struct disk_nodes {
     struct nodes nodes; /* First. With `saves` set, the machine has snapshots in files instead. */
     struct disk_host hosts[NODES_MAX];
     uint64_t tail_size;
-    bool has_rewrite;
+    bool has_rewrite, has_size;
     bool defers_checksums;
     void (*apply)(void *state, const struct fl_entry *entry, struct fl_request *request);
 };

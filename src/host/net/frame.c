@@ -71,6 +71,7 @@
  *     -  4  if it leads, the room that a waiting command needs; else 0
  *     -  1  enum fl_resource: what it lacks, if its disk counts as full
  *     -  1  1 if its disk has just refused more room; else 0
+ *     -  8  the entry up to which it has stored the committed log, at least
  *
  * PING has no meta: an idle connection shows that it lives.
  *
@@ -470,6 +471,7 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *st
     fl__buffer_number(out, standing->wanted_room, 4);
     fl__buffer_number(out, standing->lacks, 1);
     fl__buffer_number(out, standing->is_room_final, 1);
+    fl__buffer_number(out, standing->stored, 8);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -524,6 +526,8 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *ou
         out->lacks = lacks <= FL_RESOURCE_PERMISSION ? (enum fl_resource)lacks : FL_RESOURCE_SPACE;
         out->is_room_final = fl__cursor_number(&cursor, 1) & 1;
     }
+    if (cursor.left > 0)
+        out->stored = fl__cursor_number(&cursor, 8);
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }
 

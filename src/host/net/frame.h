@@ -177,6 +177,7 @@ struct fl__peer_state {
     bool has_damage;                 /* This process has found damage in its log. */
     enum fl__free_space space;       /* See schedule.c. */
     fl_index receiving;              /* The snapshot that it is receiving; 0: none. See retention.c. */
+    fl_index stored; /* Its disk has the committed log at least up to here. See retention.c. */
     struct fl__halt halt;
     bool awaits_repair;        /* It applies nothing until it has fetched entries or a snapshot. */
     fl_index skip_decided;     /* The `decided` of the newest skip that it knows to be committed; 0: none. */

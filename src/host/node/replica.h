@@ -84,12 +84,24 @@ struct fl__replica {
     fl_time_us probe_at, round_trip_us;
     bool wants_offer; /* The member is to be offered a snapshot. */
 
+    /* repair_choice.c; a new connection resets it. */
+    struct fl__repair_choice {
+        fl_term settled_in;   /* For the rest of this term, the member gets entries. */
+        fl_term term;         /* The other fields are of this term. */
+        fl_index commit;      /* When the choice began. */
+        fl_index asked_after; /* Another marker is wanted only once a snapshot has reached this entry. */
+        fl_index offered;     /* The snapshot that replaces the entries; 0: none yet. */
+        fl_time_us since;     /* The beginning of the wait for that snapshot, or for its transfer. */
+        bool wants_marker;
+    } choice;
+
     fl_index acknowledged; /* receiver.c: `last` of the member's latest APPEND_REPLY. */
 
     /* forward.c */
     fl_index hurry; /* On a leader: the last entry for which a client of that member waits. */
 
     /* retention.c */
+    fl_index last_at_loss; /* This log's last entry when the connection was last lost; 0: it never was. */
     bool repeats_transfer; /* It has failed twice to get one snapshot, so its requests are no progress. */
 
     /* reads.c */

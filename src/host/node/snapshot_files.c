@@ -26,6 +26,11 @@ struct fl__snapshot_id fl__snapshot_files_newest(const struct fl_node *node)
     return kept[0];
 }
 
+uint64_t fl__snapshot_files_state_size(const struct fl_node *node)
+{
+    return node->snapshots.is_on_disk ? node->snapshots.on_disk.size : fl__snapshot_files_newest(node).size;
+}
+
 static fl_index find_older(const struct fl_node *node)
 {
     struct fl__snapshot_id kept[2];
@@ -194,16 +199,13 @@ void fl__snapshot_files_add(struct fl_node *node, const struct fl__snapshot_id *
     note_next(node);
 }
 
-bool fl__snapshot_files_cut_log(struct fl_node *node)
+void fl__snapshot_files_cut_log(struct fl_node *node)
 {
     const struct fl__snapshot_id newest = fl__snapshot_files_newest(node);
-    if (node->snapshots.is_noting)
-        return false;
     if (newest.index > 0) {
         node->snapshots.is_noting = true;
         fl__wal_snapshot(node->wal, &newest, on_noted, node);
     }
-    return true;
 }
 
 /* The snapshot has replaced the whole log. Resets all that was derived from the old log. */

@@ -16,13 +16,15 @@
 
 /* The newest snapshot that is noted; index 0: there is none. */
 struct fl__snapshot_id fl__snapshot_files_newest(const struct fl_node *node);
+/* Bytes that a transfer of the state takes, as of the last snapshot or sync; 0: unknown. */
+uint64_t fl__snapshot_files_state_size(const struct fl_node *node);
 /* The term of an entry, also while an installed snapshot has not yet replaced the log on disk. */
 fl_term fl__snapshot_files_term_at(void *node, fl_index index);
 /* Has the log note a snapshot. Its file must be complete and durable, and this log must hold its last
  * entry. */
 void fl__snapshot_files_add(struct fl_node *node, const struct fl__snapshot_id *snapshot);
-/* Compacts the log as far as the noted snapshots allow. False: a snapshot is being noted; try again. */
-FL_MUST_USE bool fl__snapshot_files_cut_log(struct fl_node *node);
+/* Compacts the log as far as the noted snapshots allow. Not while `is_noting` is set. */
+void fl__snapshot_files_cut_log(struct fl_node *node);
 /* Deletes what transfers have left of snapshots before this index. */
 void fl__snapshot_files_drop_parts(struct fl_node *node, fl_index below);
 /* A save or a transfer has found the disk full: the node frees what it can do without. */

@@ -68,6 +68,7 @@ struct fl__result_mismatch {
 /* What snapshot/ and on_disk/ tell each other, for a machine whose state is its own snapshot. */
 struct fl__on_disk_state {
     struct fl_on_disk functions;
+    uint64_t size;      /* The last result of size(); 0: unknown. */
     fl_index durable;   /* The state is durable up to this entry. */
     fl_index offered;   /* The newest head that was not received because `durable` was below it. */
     fl_index receiving; /* The entry up to which the state that is being received reaches; 0: none is. */

@@ -1,7 +1,7 @@
 /* compact.c - compacts the log up to the position at which an on-disk state is durable.
  *
  * The node asks the machine to sync, and saves a head for the position that it reports. As with other
- * snapshots it keeps two, and the log since the older one. That is the tail for slow followers.
+ * snapshots it keeps two, and the log since the older one. snapshot/retention.c may keep more.
  *
  * During a transfer each member saves at most one head beyond the transferred state. So when the transfer
  * ends, the leader still has a head that this state covers, and the log after it. And if transfers keep
@@ -29,9 +29,17 @@ static uint64_t tail_size(const struct fl_node *node)
     return tail < node->options.log_size_max / TAIL_PART ? tail : node->options.log_size_max / TAIL_PART;
 }
 
+static void measure_state(struct fl_node *node)
+{
+    struct fl__on_disk_state *on_disk = &node->snapshots.on_disk;
+    if (on_disk->functions.size)
+        on_disk->size = on_disk->functions.size(node->machine.state);
+}
+
 /* The log needs two tails, which begin and end within files, and the next file. */
 void fl__compact_begin(struct fl_node *node)
 {
+    measure_state(node);
     node->on_disk_tasks->found_size = fl__wal_used(node->wal);
     fl__wal_limit_spares(node->wal, 2 * tail_size(node) + 3 * fl__options_segment_size(&node->options));
 }
@@ -120,6 +128,7 @@ static int take_position(struct fl_node *node, const struct fl_position *reporte
     if (result != FL_OK || position.index == 0 || position.index > applier->applied + applier->handed)
         return FL_EDAMAGED;
     node->snapshots.on_disk.durable = position.index;
+    measure_state(node);
     if (is_head_due(node) && position.term == fl_raft_term_at(node->raft, position.index))
         save_head(node, &position);
     return FL_OK;

@@ -16,6 +16,7 @@
 #include "host/node/quota.h"
 #include "host/replication/forward.h"
 #include "host/replication/log_matching.h"
+#include "host/replication/repair_choice.h"
 #include "log/log.h"
 
 #include <stdlib.h>
@@ -390,17 +391,9 @@ static bool drop_repetition(const struct fl_node *node, struct fl__channel *chan
     return false;
 }
 
-void fl__sender_send(struct fl_node *node, const struct fl_send *send)
+static void send_without_entries(struct fl_node *node, struct fl__slot *slot,
+                                 const struct fl_message *message)
 {
-    const struct fl_message *message = send->message;
-    struct fl__slot *slot = fl__transport_slot(&node->transport, message->to);
-    if (slot && (message->type == FL_MSG_FETCH || message->type == FL_MSG_FETCH_REPLY))
-        fl__log_matching_send(node, slot, false);
-    bool may_carry = message->type == FL_MSG_APPEND || message->type == FL_MSG_FETCH_REPLY;
-    if (may_carry && message->last > message->prev) {
-        send_with_entries(node, slot, send);
-        return;
-    }
     if (!slot || !slot->channel || slot->replica->match.mismatch != 0 ||
         drop_repetition(node, slot->channel, message))
         return;
@@ -421,6 +414,36 @@ void fl__sender_send(struct fl_node *node, const struct fl_send *send)
     fl__slot_send_message(slot, message, NULL, 0);
     if (message->type == FL_MSG_SNAPSHOT) /* Behind the message, which tells the term. */
         slot->replica->wants_offer = true;
+}
+
+static void withhold_entries(struct fl_node *node, struct fl__slot *slot, const struct fl_message *append)
+{
+    const struct fl_message offer = {.type = FL_MSG_SNAPSHOT,
+                                     .from = append->from,
+                                     .to = append->to,
+                                     .term = append->term,
+                                     .boot = append->boot,
+                                     .last = slot->replica->choice.offered};
+    report_nothing(node, append);
+    if (offer.last != 0)
+        send_without_entries(node, slot, &offer);
+    fl__node_wake(node); /* The marker and the offer are tasks of snapshot/. */
+}
+
+void fl__sender_send(struct fl_node *node, const struct fl_send *send)
+{
+    const struct fl_message *message = send->message;
+    struct fl__slot *slot = fl__transport_slot(&node->transport, message->to);
+    if (slot && (message->type == FL_MSG_FETCH || message->type == FL_MSG_FETCH_REPLY))
+        fl__log_matching_send(node, slot, false);
+    bool may_carry = message->type == FL_MSG_APPEND || message->type == FL_MSG_FETCH_REPLY;
+    if (!may_carry || message->last <= message->prev)
+        send_without_entries(node, slot, message);
+    else if (slot && slot->replica->choice.settled_in != message->term && message->type == FL_MSG_APPEND &&
+             fl__repair_choice_withholds(node, slot, message))
+        withhold_entries(node, slot, message);
+    else
+        send_with_entries(node, slot, send);
 }
 
 void fl__sender_on_reply(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message)

@@ -107,7 +107,9 @@ bool fl__snapshot_request_is_pending(const struct fl_node *node)
 {
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
-        if (slot->used && slot->is_up && slot->state.wants_snapshot && !slot->replica->request_is_granted)
+        if (slot->used && slot->is_up &&
+            ((slot->state.wants_snapshot && !slot->replica->request_is_granted) ||
+             slot->replica->choice.wants_marker))
             return true;
     }
     return node->snapshots.is_requested;
@@ -118,5 +120,6 @@ void fl__snapshot_request_grant(struct fl_node *node)
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         struct fl__slot *slot = &node->transport.slots[k];
         slot->replica->request_is_granted = slot->state.wants_snapshot;
+        slot->replica->choice.wants_marker = false;
     }
 }

@@ -1,6 +1,10 @@
-/* retention.c - keeps the log for members that catch up from a snapshot.
+/* retention.c - keeps the log that other members lack.
  *
- * Such a member needs all entries after its snapshot. If newer snapshots compact these while the transfer
+ * Each member reports how far it has stored the log, at least with each snapshot. All others keep the entries
+ * after that, but no more bytes than the state has. Followers do so too, because any of them may lead when
+ * the member returns. A member that has not reported to this process is taken to lack everything.
+ *
+ * A member that catches up from a snapshot needs all entries after that, whatever their size. If newer snapshots compact these while the transfer
  * runs, the member has to begin again, and under steady writes it may never finish. So snapshots are taken as
  * usual, but each node that knows of a transfer retains the entries after the transferred snapshot. The
  * receiver announces the transfer to all members, because any of them may be the leader when it ends. A
@@ -44,7 +48,8 @@ struct hold {
 
 struct fl__retention {
     struct hold holds[FL__SLOTS_MAX];
-    fl_index retained; /* As the log was told. */
+    fl_index retained; /* For transfers; 0: none needs the log. */
+    fl_index told;     /* For all members, as the log was told. */
     bool must_cut;
 };
 
@@ -134,22 +139,100 @@ static void update_hold(struct fl_node *node, const struct fl__slot *slot, struc
     }
 }
 
-/* As much must stay free as the log has grown, so a transfer takes at most half of the spare space. */
+static bool is_log_short(const struct fl_node *node)
+{
+    return fl__wal_used(node->wal) > node->options.log_size_max / 2 || fl__wal_lacks_space(node->wal) ||
+           fl__wal_is_near_budget(node->wal);
+}
+
+/* As much must stay free as the log has grown, so the retention takes at most half of the spare space. */
+static bool has_disk_room(const struct fl_node *node, uint64_t disk_free, uint64_t grown)
+{
+    const uint64_t snapshot_size = fl__snapshot_files_newest(node).size;
+    const uint64_t segment_size = fl__wal_next_size(node->wal);
+    if (disk_free == FL__FREE_SPACE_UNKNOWN)
+        return grown <= fl__snapshot_files_state_size(node) + BLIND_SEGMENTS * segment_size;
+    return disk_free >= grown + SPARE_SNAPSHOTS * snapshot_size + SPARE_SEGMENTS * segment_size;
+}
+
 static bool check_room(struct fl_node *node, const struct hold *hold)
 {
     const uint64_t used = fl__wal_used(node->wal), written = fl__wal_written(node->wal) - hold->written;
     const uint64_t grown = written < used ? written : used, disk_free = fl__free_space_poll(node);
-    const uint64_t snapshot_size = fl__snapshot_files_newest(node).size;
-    const uint64_t segment_size = fl__wal_next_size(node->wal);
-    if (used > node->options.log_size_max / 2 || fl__wal_lacks_space(node->wal) ||
-        fl__wal_is_near_budget(node->wal))
+    if (is_log_short(node))
         return false;
-    if (disk_free == FL__FREE_SPACE_UNKNOWN)
-        return grown <= snapshot_size + BLIND_SEGMENTS * segment_size;
-    if (disk_free >= grown + SPARE_SNAPSHOTS * snapshot_size + SPARE_SEGMENTS * segment_size)
-        return true;
-    fl__free_space_note_shortage(node);
-    return false;
+    const bool has_room = has_disk_room(node, disk_free, grown);
+    if (!has_room && disk_free != FL__FREE_SPACE_UNKNOWN)
+        fl__free_space_note_shortage(node);
+    return has_room;
+}
+
+/* The lowest entry that a member has reported, but at most `limit`. Nothing is kept for a member that has
+ * missed more than the state's size since its connection ended. */
+static fl_index find_lowest_stored(const struct fl_node *node, fl_index limit)
+{
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
+        const struct fl__slot *slot = &node->transport.slots[k];
+        const fl_index stored = slot->state.stored, last = slot->is_up ? 0 : slot->replica->last_at_loss;
+        if (slot->used && slot->is_listed && stored < limit &&
+            (last == 0 || fl__wal_size_after(node->wal, last > stored ? last : stored) <=
+                              fl__snapshot_files_state_size(node)))
+            limit = stored;
+    }
+    return limit;
+}
+
+/* The first index in [low, high] after which the log is no larger than the state; else `high`. */
+static fl_index limit_to_state(const struct fl_node *node, fl_index low, fl_index high)
+{
+    const uint64_t size = fl__snapshot_files_state_size(node);
+    while (low < high) {
+        const fl_index middle = low + (high - low) / 2;
+        if (fl__wal_size_after(node->wal, middle) > size)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* The entries after the result are kept for members that are absent or behind; 0: none are. This only saves
+ * a transfer, so it gives way to any shortage, and to the compaction that removes a damaged entry. */
+static fl_index find_missing_log(struct fl_node *node)
+{
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    /* The next compaction reaches the newest snapshot, or the one that is being recorded. */
+    const fl_index reach = node->snapshots.is_noting ? node->applier.applied : kept[0].index;
+    const fl_index stored = find_lowest_stored(node, reach);
+    if (stored == reach || is_log_short(node) ||
+        (node->share.budget && fl__log_budget_is_tight(&node->share.budget->logs)))
+        return 0;
+    const fl_index gone = fl__wal_compacted(node->wal), low = stored > gone ? stored : gone;
+    const fl_index index = limit_to_state(node, low > 0 ? low : 1, reach);
+    const fl_index hole = node->snapshots.first_hole;
+    if (index >= reach || node->snapshots.full_at > index || (hole != 0 && hole <= kept[1].index))
+        return 0;
+    const bool takes_space = index < kept[1].index;
+    return !takes_space ||
+                   has_disk_room(node, fl__free_space_poll(node), fl__wal_size_after(node->wal, index))
+               ? index
+               : 0;
+}
+
+/* Compacts at once what is no longer retained. */
+static void tell_log(struct fl_node *node, struct fl__retention *retention, fl_index index)
+{
+    struct fl__snapshot_id kept[2];
+    retention->must_cut |= retention->told != 0 && index != retention->told;
+    retention->told = index;
+    fl__wal_retain(node->wal, index);
+    if (!retention->must_cut || node->snapshots.is_noting)
+        return;
+    retention->must_cut = false;
+    fl__wal_snapshots(node->wal, kept);
+    if (fl__wal_would_release(node->wal, index != 0 && index < kept[1].index ? index : kept[1].index))
+        fl__snapshot_files_cut_log(node);
 }
 
 bool fl__retention_allows(const struct fl_node *node, fl_index index)
@@ -171,10 +254,8 @@ fl_time_us fl__retention_look(struct fl_node *node)
         lowest = lowest == 0 || hold->index < lowest ? hold->index : lowest;
         fl__earlier(&at, find_deadline(node, hold));
     }
-    retention->must_cut |= lowest == 0 && retention->retained != 0;
     retention->retained = lowest;
-    fl__wal_retain(node->wal, lowest);
-    if (retention->must_cut)
-        retention->must_cut = !fl__snapshot_files_cut_log(node);
+    const fl_index missing = node->raft ? find_missing_log(node) : 0;
+    tell_log(node, retention, lowest == 0 || (missing != 0 && missing < lowest) ? missing : lowest);
     return at;
 }

@@ -274,7 +274,7 @@ int fl_node_snapshots(struct fl_node *node, const struct fl_snapshots *snapshots
     return FL_OK;
 }
 
-/* Tells the other members when the free space or the snapshot being received changes. */
+/* Tells the other members when the free space, the newest snapshot or the one being received changes. */
 static void update_peer_state(struct fl_node *node)
 {
     struct fl__snapshot_state *snapshots = &node->snapshots;
@@ -285,7 +285,10 @@ static void update_peer_state(struct fl_node *node)
                                    : fl__snapshot_receive_index(node);
     if (receiving == 0)
         fl__budget_end_transfer(node);
-    if (is_ample == snapshots->has_ample_space && receiving == snapshots->receiving)
+    const fl_index newest = fl__snapshot_files_newest(node).index;
+    const bool has_stored_more = node->transport.state.stored < newest && node->status.commit >= newest &&
+                                 node->status.synced >= newest;
+    if (is_ample == snapshots->has_ample_space && receiving == snapshots->receiving && !has_stored_more)
         return;
     snapshots->has_ample_space = is_ample;
     snapshots->receiving = receiving;

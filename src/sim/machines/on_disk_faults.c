@@ -184,6 +184,12 @@ static int deferred_checksum(void *state, uint64_t *out)
     return result;
 }
 
+static uint64_t measure_state(void *state)
+{
+    const struct fl__on_disk_faults *faults = state;
+    return faults->functions->size(faults->state);
+}
+
 void fl__on_disk_faults_begin(struct fl__on_disk_faults *faults)
 {
     const struct fl_on_disk *user = faults->functions;
@@ -197,6 +203,7 @@ void fl__on_disk_faults_begin(struct fl__on_disk_faults *faults)
                                        .discard = user->discard ? discard : NULL,
                                        .checksum = user->checksum ? checksum : NULL,
                                        .tail_size = user->tail_size,
+                                       .size = user->size ? measure_state : NULL,
                                        .deferred_checksum =
                                            user->deferred_checksum ? deferred_checksum : NULL};
     if (fl_node_on_disk(faults->node->node, &wrapped) != FL_OK)

@@ -19,6 +19,7 @@
 #include "sim/nodes/membership_faults.h"
 #include "sim/nodes/preferred_leader.h"
 #include "sim/nodes/prompt_reads.h"
+#include "sim/nodes/repair_costs.h"
 #include "sim/nodes/upgrade.h"
 
 struct fl__census;
@@ -81,6 +82,7 @@ struct fl__life_node {
     uint64_t found_sequence; /* after so many changes of that disk. */
     uint64_t announcements;  /* Of its syncs, as a leader. */
     fl_id granted_to;
+    struct fl__repair_costs repair_costs;
     fl_term
         applied_term; /* checkpoints.c: of the entry that it applied last; 0: it loaded a snapshot since. */
     fl_index kept;    /* disaster.c: its last durable entry when it stopped; 0: it was no member. */

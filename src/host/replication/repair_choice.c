@@ -1,0 +1,69 @@
+/* repair_choice.c - compares the log that a member lacks with the state: see repair_choice.h. */
+#include "host/replication/repair_choice.h"
+
+#include "host/common/options.h"
+#include "host/node/faults.h"
+#include "host/node/host.h"
+#include "host/node/level.h"
+#include "host/node/snapshot_files.h"
+#include "host/replication/fatal.h"
+
+#define MARGIN_PART 4 /* Of a log file, so 16 MiB by default. A smaller saving is not worth a snapshot. */
+#define OFFER_TIMEOUTS 2
+
+/* Whether the state is clearly smaller than the entries in (prev, last]. */
+static bool is_cheaper(const struct fl_node *node, fl_index prev, fl_index last)
+{
+    const uint64_t margin = fl__options_segment_size(&node->options) / MARGIN_PART;
+    return prev < last && fl__wal_size_after(node->wal, prev) > fl__wal_size_after(node->wal, last) +
+                                                                    2 * fl__snapshot_files_state_size(node) +
+                                                                    margin;
+}
+
+static bool can_send_state(const struct fl_node *node, const struct fl__slot *slot)
+{
+    return node->snapshots.is_given && (!node->snapshots.is_on_disk || node->snapshots.on_disk.size != 0) &&
+           fl__node_level(node) >= FL__LEVEL_SNAPSHOTS && fl__node_may(node, FL__SEND_STATE) &&
+           !fl__fatal_is_void(node, fl__snapshot_files_newest(node).index) &&
+           !slot->state.health.cannot_catch_up && !slot->replica->repeats_transfer;
+}
+
+/* An old snapshot leaves much log to send, and does not tell the state's present size. So the leader takes a
+ * new one. The entries wait for that only briefly, because the marker may need this member to commit. */
+static bool await_snapshot(struct fl_node *node, struct fl__slot *slot, fl_index prev)
+{
+    struct fl__repair_choice *choice = &slot->replica->choice;
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    const fl_index index = kept[node->snapshots.is_on_disk].index; /* As snapshot/send.c offers it. */
+    const bool is_old = index < choice->commit && slot->state.receiving == 0;
+    if (is_old && choice->asked_after <= kept[0].index) {
+        choice->asked_after = kept[0].index + 1;
+        choice->wants_marker = true;
+    }
+    if (is_old && node->now < choice->since + node->options.election_timeout_us)
+        return true;
+    if (!is_cheaper(node, prev, index))
+        return false;
+    choice->offered = index;
+    choice->since = node->now;
+    return true;
+}
+
+bool fl__repair_choice_withholds(struct fl_node *node, struct fl__slot *slot, const struct fl_message *append)
+{
+    struct fl__repair_choice *choice = &slot->replica->choice;
+    if (choice->term != append->term)
+        *choice = (struct fl__repair_choice){
+            .term = append->term, .commit = node->status.commit, .since = node->now};
+    if (slot->state.receiving != 0)
+        choice->since = node->now;
+    const fl_time_us patience_us = OFFER_TIMEOUTS * node->options.election_timeout_us;
+    const bool is_over =
+        choice->offered != 0 && (append->prev >= choice->offered || node->now >= choice->since + patience_us);
+    if (is_over || !is_cheaper(node, append->prev, choice->commit) || !can_send_state(node, slot)) {
+        *choice = (struct fl__repair_choice){.settled_in = append->term};
+        return false;
+    }
+    return choice->offered != 0 || await_snapshot(node, slot, append->prev);
+}

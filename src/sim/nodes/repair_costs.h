@@ -1,0 +1,27 @@
+/* repair_costs.h - checks that no snapshot goes to a member whose missing log should have been kept.
+ *
+ *   S12  No node compacts entries that a member lacks, while these take less than half of the state's size.
+ *        A process that has been short of space, or has had damage in its log, is exempt.
+ *   S13  No leader offers its state in place of entries that take less than that.
+ *
+ * The check takes each member's position from that member, and not from what the others know of it. */
+#ifndef FL_SIM_NODES_REPAIR_COSTS_H
+#define FL_SIM_NODES_REPAIR_COSTS_H
+
+#include <fairlead/raft.h>
+
+struct fl_sim_life;
+
+/* For each node; valid when zeroed. */
+struct fl__repair_costs {
+    fl_id id;
+    fl_index commit; /* The highest that this member has had. */
+    /* Of its process: */
+    uint64_t boot;
+    bool is_exempt;
+    fl_index owed; /* The compaction under way must keep the entries after this one; 0: no limit. */
+};
+
+void fl__repair_costs_check(struct fl_sim_life *life); /* After each step. */
+
+#endif
