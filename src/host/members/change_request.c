@@ -138,7 +138,7 @@ static void begin(struct fl_node *node, struct fl__change_request *request, stru
     uint32_t own = fl__roster_place(next, node->identity.incarnation);
     if (own < next->count && next->kinds[own] == FL_LEAVING) {
         request->hands_over = true;
-        /* Two members that are both being removed would hand the leadership back and forth without a pause. */
+        /* Two members that are being removed would hand the leadership back and forth without a pause. */
         if (node->now < node->changes->hands_over_at)
             return;
         fl__change_hand_over(node);

@@ -148,7 +148,7 @@ void fl__standby_fill_report(const struct fl_node *node, struct fl__release_repo
     out->saved = is_of_use && find_saved(node) != damaged ? find_saved(node) : out->snapshot.index;
     out->reached = crashes->is_stale ? UINT64_MAX : crashes->reached;
     /* Only a release that runs can replace an outvoted or void snapshot, so neither may hold up a switch. An
-     * outvoted state still shows that the build can load one. Beside a void one, each majority has the base. */
+     * outvoted state still shows that the build can load one. Any majority has a member with the base. */
     const bool is_loaded =
         fl__node_is_sure(node) && (release->loaded >= out->saved || release->written > out->saved);
     const bool awaits_release = fl__standby_lacks_base(node)

@@ -45,11 +45,13 @@ static bool bar(struct fl_node *node, const struct fl__release_report *report,
     if (!(report->flags & FL__REPORT_CHANGED) || (listed && listed->until != UINT64_MAX) ||
         fl__reports_have_majority(node, report->build, FL__REPORT_RUNS, 0))
         return false;
-    if (next->count == 0) { /* The earlier build ran below the level. */
+    const bool needs_label = next->count == 0 || strcmp(next->label, report->label) == 0;
+    if (next->count == 0) /* The earlier build ran below the level. */
         fl__release_record_set(next, report->previous, UINT64_MAX);
-        (void)snprintf(next->label, sizeof next->label, "%08" PRIx32, (uint32_t)report->previous);
-    }
     fl__release_record_set(next, report->build, listed ? next->index : 0);
+    for (uint32_t k = 0; k < next->count && needs_label; k++) /* Advice must name a build that may run. */
+        if (next->builds[k].until == UINT64_MAX)
+            (void)snprintf(next->label, sizeof next->label, "%08" PRIx32, (uint32_t)next->builds[k].build);
     return true;
 }
 
