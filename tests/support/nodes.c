@@ -465,8 +465,20 @@ void nodes_release(struct nodes *nodes)
 
 /* --------------------------------------------------------------------------------------------------- time */
 
+/* Padding makes a large state without any log, to test its transfer. So no node keeps log for another. */
+static void hide_missing_logs(struct nodes *nodes)
+{
+    for (uint32_t n = 0; n < nodes->count; n++) {
+        struct fl_node *node = nodes->hosts[n].is_closed ? NULL : nodes->hosts[n].node;
+        for (uint32_t k = 0; node && k < node->transport.slot_count; k++)
+            node->transport.slots[k].state.stored = UINT64_MAX;
+    }
+}
+
 void nodes_run(struct nodes *nodes, fl_time_us duration)
 {
+    if (nodes->padding > 0 && !nodes->keeps_missing_logs)
+        hide_missing_logs(nodes);
     fl__world_advance(nodes->world, duration);
 }
 

@@ -91,11 +91,12 @@ struct nodes {
     uint32_t commands;                 /* Numbers given out: 1 to this. */
     uint32_t told[NODES_COMMANDS_MAX]; /* Those acknowledged, in the order in which they were. */
     uint32_t told_count;
-    uint32_t command_size; /* Of what is proposed from now on; 4 at first, and at least. */
-    bool keeps_state;      /* The lists outlive the nodes, as if on disks of their own. */
-    bool saves;            /* The lists can be saved and loaded: fl_node_snapshots(), */
-    bool varies;           /* and equal ones need not be saved as the same bytes. */
-    uint32_t padding;      /* Zeros at the end of what is saved; the same in all lives. */
+    uint32_t command_size;   /* Of what is proposed from now on; 4 at first, and at least. */
+    bool keeps_state;        /* The lists outlive the nodes, as if on disks of their own. */
+    bool saves;              /* The lists can be saved and loaded: fl_node_snapshots(), */
+    bool varies;             /* and equal ones need not be saved as the same bytes. */
+    uint32_t padding;        /* Zeros at the end of what is saved; the same in all lives. */
+    bool keeps_missing_logs; /* Also with padding, the nodes keep the log that another lacks. */
     /* Called first for each entry, unless NULL: whether the host holds it, and why, as for fl_node_hold().
      * */
     bool (*holds)(struct nodes_host *host, const struct fl_entry *entry, const char **why);

@@ -281,6 +281,7 @@ uint32_t fl__view_send_fill_jobs(const struct fl_node *node, struct fl_node_job 
         out[count] = (struct fl_node_job){.kind = FL_JOB_GIVE,
                                           .index = fl_position_index(&sender->position),
                                           .done = sender->window.begin,
+                                          .size = node->snapshots.on_disk.size,
                                           .time_us = node->now - sender->began_at};
         memcpy(out[count++].peer, node->transport.slots[k].member.name, FL_NAME_MAX);
     }

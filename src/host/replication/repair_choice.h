@@ -2,7 +2,7 @@
  *
  * The leader chooses once, before its first entries on a connection or in a term. So a member that only lags
  * under load keeps getting entries. The core knows nothing of the choice: it sees that its host has sent no
- * entries, and tries again with each heartbeat. If no transfer comes about, the entries are sent after all. */
+ * entries, and tries again with each heartbeat. If no transfer begins, the entries are sent after all. */
 #ifndef FL_HOST_REPLICATION_REPAIR_CHOICE_H
 #define FL_HOST_REPLICATION_REPAIR_CHOICE_H
 

@@ -4,10 +4,9 @@
  * after that, but no more bytes than the state has. Followers do so too, because any of them may lead when
  * the member returns. A member that has not reported to this process is taken to lack everything.
  *
- * A member that catches up from a snapshot needs all entries after that, whatever their size. If newer snapshots compact these while the transfer
- * runs, the member has to begin again, and under steady writes it may never finish. So snapshots are taken as
- * usual, but each node that knows of a transfer retains the entries after the transferred snapshot. The
- * receiver announces the transfer to all members, because any of them may be the leader when it ends. A
+ * A member that catches up from a snapshot needs all entries after that, whatever their size. Otherwise it
+ * has to begin again, and under steady writes it may never finish. So each node that knows of a transfer
+ * retains the entries after the transferred snapshot. The receiver announces the transfer to all members. A
  * receiver of an earlier release announces nothing, and only its source knows.
  *
  * After the transfer the leader retains what the member still lacks, until the member has caught up.
@@ -167,17 +166,23 @@ static bool check_room(struct fl_node *node, const struct hold *hold)
     return has_room;
 }
 
-/* The lowest entry that a member has reported, but at most `limit`. Nothing is kept for a member that has
- * missed more than the state's size since its connection ended. */
+/* Whether the member needs the state anyway, by what it has missed since its connection ended. */
+static bool has_missed_too_much(const struct fl_node *node, const struct fl__slot *slot)
+{
+    const fl_index seen = slot->replica->last_at_loss;
+    const fl_index last = seen > slot->state.stored ? seen : slot->state.stored;
+    return !slot->is_up && seen != 0 &&
+           (last < fl__wal_compacted(node->wal) ||
+            fl__wal_size_after(node->wal, last) > fl__snapshot_files_state_size(node));
+}
+
+/* The lowest entry that a member has reported, but at most `limit`. */
 static fl_index find_lowest_stored(const struct fl_node *node, fl_index limit)
 {
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
-        const fl_index stored = slot->state.stored, last = slot->is_up ? 0 : slot->replica->last_at_loss;
-        if (slot->used && slot->is_listed && stored < limit &&
-            (last == 0 || fl__wal_size_after(node->wal, last > stored ? last : stored) <=
-                              fl__snapshot_files_state_size(node)))
-            limit = stored;
+        if (slot->used && slot->is_listed && slot->state.stored < limit && !has_missed_too_much(node, slot))
+            limit = slot->state.stored;
     }
     return limit;
 }

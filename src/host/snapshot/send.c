@@ -149,13 +149,14 @@ static void offer(struct sender *sender)
                                                                   .compacted = sender->node->snapshots.told});
 }
 
-/* Whether the member already has all entries of the open snapshot, but still lacks compacted ones. */
+/* Whether the member already has all entries of the open snapshot, but needs a later one. */
 static bool is_outdated(const struct sender *sender)
 {
     const struct fl_node *node = sender->node;
     struct fl_peer_status peer;
     return node->raft && fl__node_peer(node, sender->slot->member.id, &peer) &&
-           peer.match >= sender->id.index && peer.match < node->snapshots.told;
+           peer.match >= sender->id.index &&
+           (peer.match < node->snapshots.told || peer.match < sender->slot->replica->choice.offered);
 }
 
 /* A member with a running transfer is offered the same snapshot again; any other one gets find_offered(). */

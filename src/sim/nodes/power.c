@@ -5,6 +5,7 @@
 
 #include "core/core.h"
 #include "host/node/host.h"
+#include "host/snapshot/receive.h"
 #include "sim/common/chance.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -294,9 +295,30 @@ fl_time_us fl__node_start_time(const struct fl__life_node *node)
     return node->power == FL__POWER_OFF && !node->is_halted && may_start ? node->start_at : FL__NEVER;
 }
 
+/* For half of the snapshots, the receiver dies before it completes its file, and the others take a newer
+ * snapshot. Random crashes almost never hit that moment. */
+static void maybe_interrupt_transfer(struct fl__life_node *node)
+{
+    struct fl_sim_life *life = node->life;
+    struct fl_node_job job;
+    if (node->power != FL__POWER_ON || !node->node || node->node->snapshots.receiving == 0 ||
+        life->fault_at == FL__NEVER || life->save_at == FL__NEVER || life->plan.weights[FL_SIM_CRASH] == 0)
+        return;
+    fl__snapshot_receive_fill_job(node->node, &job);
+    const bool has_fetched =
+        job.done > 0 && node->node->snapshots.received_size >= job.done + fl__snapshot_head_at(1);
+    if (!has_fetched || (life->plan.seed + job.index) % 2 != 0)
+        return;
+    fl__node_die(node, true);
+    life->save_at = fl__life_now(life);
+    if (life->transfer_at != FL__NEVER) /* The source would offer its open file again. */
+        life->transfer_at = life->save_at + 1;
+}
+
 void fl__node_look_after(struct fl__life_node *node)
 {
     struct fl_sim_life *life = node->life;
+    maybe_interrupt_transfer(node);
     if (fl__node_runs(node) && fl__memory_is_crashed(node->io))
         fl__node_die(node, node->is_killed);
     fl__deletions_check(node);

@@ -47,6 +47,7 @@ static struct nodes *begin(struct scene *scene, bool is_on_disk, uint32_t state_
     scene->cluster.tail_size = 1 << 30;
     nodes->saves = !is_on_disk;
     nodes->padding = state_size;
+    nodes->keeps_missing_logs = true;
     nodes->command_size = KIB;
     nodes->options.segment_size = 16 << 10;
     nodes->options.log_size_max = log_size_max;
