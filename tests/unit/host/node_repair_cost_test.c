@@ -64,7 +64,7 @@ static void bring_back(struct scene *scene, uint64_t installs)
     struct nodes *nodes = &scene->cluster.nodes;
     assert_int_equal(nodes_open(nodes, scene->absent), FL_OK);
     nodes_must_settle(nodes, 20 * NODES_SECOND);
-    nodes_run(nodes, NODES_SECOND);
+    nodes_run(nodes, 3 * NODES_SECOND); /* The retention for a transfer ends. */
     assert_int_equal(status_of(scene, scene->absent).snapshots_installed, installs);
 }
 

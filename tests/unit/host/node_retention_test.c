@@ -131,7 +131,8 @@ TEST(test_a_receiver_that_is_gone_or_hangs_retains_nothing_for_long)
             fl__memory_hang(transfer.nodes.hosts[transfer.receiver].io, UINT64_MAX);
         else
             nodes_kill(&transfer.nodes, transfer.receiver);
-        nodes_run(&transfer.nodes, (hangs ? 90 : 15) * NODES_SECOND);
+        for (int k = 0; k < (hangs ? 90 : 15); k++)
+            nodes_run(&transfer.nodes, NODES_SECOND);
         assert_true(compacted(&transfer, transfer.leader) > transfer.index);
         assert_true(compacted(&transfer, transfer.other) > transfer.index);
         if (hangs)
