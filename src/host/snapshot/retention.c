@@ -208,7 +208,7 @@ static fl_index find_missing_log(struct fl_node *node)
     struct fl__snapshot_id kept[2];
     fl__wal_snapshots(node->wal, kept);
     /* The next compaction reaches the newest snapshot, or the one that is being recorded. */
-    const fl_index reach = node->snapshots.is_noting ? node->applier.applied : kept[0].index;
+    const fl_index reach = node->snapshots.is_noting ? node->status.last : kept[0].index;
     const fl_index stored = find_lowest_stored(node, reach);
     if (stored == reach || is_log_short(node) ||
         (node->share.budget && fl__log_budget_is_tight(&node->share.budget->logs)))

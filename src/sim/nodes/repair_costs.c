@@ -42,17 +42,17 @@ static bool is_exempt(const struct fl__life_node *keeper)
 }
 
 /* A node cannot know what a member has got from others since their connection ended. */
-static fl_index find_owed(const struct fl__life_node *keeper)
+static const struct fl__repair_costs *find_owed(const struct fl__life_node *keeper)
 {
-    fl_index owed = 0;
+    const struct fl__repair_costs *owed = NULL;
     for (uint32_t n = 0; n < keeper->life->plan.count; n++) {
         const struct fl__repair_costs *member = &keeper->life->nodes[n].repair_costs;
         const struct fl__slot *slot = fl__transport_slot(&keeper->node->transport, member->id);
-        if (!slot || !slot->is_listed || member->commit == 0 || (owed != 0 && owed < member->commit))
+        if (!slot || !slot->is_listed || member->commit == 0 || (owed && owed->commit < member->commit))
             continue;
         const fl_index seen = slot->replica->last_at_loss;
         if (is_small(keeper->node, member->commit) && (seen == 0 || is_small(keeper->node, seen)))
-            owed = member->commit;
+            owed = member;
     }
     return owed;
 }
@@ -65,11 +65,12 @@ static void check_compaction(struct fl__life_node *keeper)
     own->is_exempt = own->is_exempt || is_exempt(keeper);
     fl__wal_snapshots(node->wal, kept);
     const bool is_replaced = kept[1].index == 0 || node->snapshots.installed.index != 0;
-    if (own->owed != 0 && !own->is_exempt && !is_replaced && own->owed < fl__wal_compacted(node->wal))
-        fail(keeper, "S12", "has compacted", own->owed);
-    if (own->owed != 0 && own->owed < kept[1].index && own->owed >= fl__wal_compacted(node->wal))
+    const fl_index owed = own->owed ? own->owed->commit : 0, gone = fl__wal_compacted(node->wal);
+    if (owed != 0 && !own->is_exempt && !is_replaced && owed < gone)
+        fail(keeper, "S12", "has compacted", owed);
+    if (owed != 0 && owed < kept[1].index && owed >= gone)
         fl__mark(keeper->life->result, FL__MARK_LOG_KEPT);
-    own->owed = node->snapshots.is_noting ? find_owed(keeper) : 0;
+    own->owed = node->snapshots.is_noting ? find_owed(keeper) : NULL;
 }
 
 static void check_offers(const struct fl__life_node *leader)
@@ -88,18 +89,25 @@ static void check_offers(const struct fl__life_node *leader)
     }
 }
 
+static void note_position(struct fl__repair_costs *own, const struct fl_node *node)
+{
+    const fl_id id = node->identity.incarnation;
+    if (own->boot != node->boot)
+        *own = (struct fl__repair_costs){
+            .id = id, .commit = own->id == id ? own->commit : 0, .boot = node->boot};
+    own->commit = node->status.commit > own->commit ? node->status.commit : own->commit;
+}
+
 void fl__repair_costs_check(struct fl_sim_life *life)
 {
-    for (struct fl__life_node *member = life->nodes; member < life->nodes + life->plan.count; member++) {
-        struct fl__repair_costs *own = &member->repair_costs;
+    struct fl__life_node *const end = life->nodes + life->plan.count;
+    for (struct fl__life_node *member = life->nodes; member < end; member++)
+        if (member->power == FL__POWER_ON && member->node)
+            note_position(&member->repair_costs, member->node);
+    for (struct fl__life_node *member = life->nodes; member < end; member++) {
         const struct fl_node *node = member->power == FL__POWER_ON ? member->node : NULL;
         if (!node || !node->raft || node->is_closing || node->is_failed)
             continue;
-        const fl_id id = node->identity.incarnation;
-        if (own->boot != node->boot)
-            *own = (struct fl__repair_costs){
-                .id = id, .commit = own->id == id ? own->commit : 0, .boot = node->boot};
-        own->commit = node->status.commit > own->commit ? node->status.commit : own->commit;
         check_compaction(member);
         if (node->status.role == FL_LEADER)
             check_offers(member);

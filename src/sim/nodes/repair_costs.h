@@ -19,7 +19,7 @@ struct fl__repair_costs {
     /* Of its process: */
     uint64_t boot;
     bool is_exempt;
-    fl_index owed; /* The compaction under way must keep the entries after this one; 0: no limit. */
+    const struct fl__repair_costs *owed; /* The compaction under way must keep what this member lacks. */
 };
 
 void fl__repair_costs_check(struct fl_sim_life *life); /* After each step. */
