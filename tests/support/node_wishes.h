@@ -7,6 +7,7 @@
 
 #include "host/common/machine_report.h"
 #include "host/look.h"
+#include "host/node/events.h"
 #include "host/replication/forward.h"
 
 int fl_node_transfer(struct fl_node *node, const char *name)
@@ -147,6 +148,13 @@ void fl_node_placement(const struct fl_node *node, struct fl_placement *out)
 fl_term fl_node_term_at(struct fl_node *node, fl_index index)
 {
     return index <= node->status.compacted ? node->log[index - 1].term : 0;
+}
+
+struct fl__repair_progress fl__events_repair(const struct fl_node *node, const struct fl_node_peer *peer)
+{
+    (void)node;
+    (void)peer;
+    return (struct fl__repair_progress){0};
 }
 
 void fl__look_machine(const struct fl_node *node, struct fl__machine_report *out)

@@ -134,7 +134,7 @@ void fl__life_run(struct fl_sim_life *life, fl_time_us until, uint64_t events_ma
         next = deed < next ? deed : next;
         next = next < until ? next : until;
         fl__world_advance(life->world, next > fl__life_now(life) ? next - fl__life_now(life) : 0);
-        fl__repair_costs_check(life); /* A node that has just died may have reported its position. */
+        life->tenant->check_repairs(life); /* Before nodes die, so that it sees their last positions. */
         look_after_all(life);
         fl__census_take(life);
         fl__leases_check(life);

@@ -19,7 +19,6 @@
 #include "sim/nodes/membership_faults.h"
 #include "sim/nodes/preferred_leader.h"
 #include "sim/nodes/prompt_reads.h"
-#include "sim/nodes/repair_costs.h"
 #include "sim/nodes/upgrade.h"
 
 struct fl__census;
@@ -45,6 +44,16 @@ enum fl__power {
     FL__POWER_ON,
     FL__POWER_NO_SERVER, /* Its process runs a discovery or a bare node: see listed_node.h. */
     FL__POWER_DYING,
+};
+
+/* For service/repair_costs.h; valid when zeroed. */
+struct fl__repair_costs {
+    fl_id id;
+    fl_index commit; /* The highest that this member has had. */
+    /* Of its process: */
+    uint64_t boot;
+    bool is_exempt;
+    const struct fl__repair_costs *owed; /* The compaction under way must keep what this member lacks. */
 };
 
 struct fl__life_node {
@@ -108,6 +117,7 @@ struct fl__tenant {
     enum fl__probe_state (*probe_state)(const struct fl__life_node *node);
     /* Checks the rules of service/service.h. Servers also get or lose their own lasting faults here. */
     void (*check_service)(struct fl_sim_life *life, uint32_t probed);
+    void (*check_repairs)(struct fl_sim_life *life); /* After each step: service/repair_costs.h. */
     /* Looks, often: whether all that was asked is answered, and the nodes that count agree. */
     bool (*settle)(struct fl_sim_life *life);
     /* A hash of what the node holds, and after which entry. NULL: the tenant compares by itself. */

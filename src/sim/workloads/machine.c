@@ -16,6 +16,7 @@
 #include "sim/machines/on_disk_faults.h"
 #include "sim/nodes/group_process.h"
 #include "sim/nodes/power.h"
+#include "sim/service/repair_costs.h"
 #include "sim/service/service.h"
 
 #include <inttypes.h>
@@ -630,6 +631,7 @@ const struct fl__tenant fl__machine_tenant = {
     .rest = rest,
     .probe = probe,
     .probe_state = probe_state,
+    .check_repairs = fl__repair_costs_check,
     .check_service = fl__service_check,
     .settle = settle,
     .judge = judge,

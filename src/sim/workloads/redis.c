@@ -20,6 +20,7 @@
 #include "sim/machines/pauses.h"
 #include "sim/nodes/contents.h"
 #include "sim/nodes/power.h"
+#include "sim/service/repair_costs.h"
 #include "sim/service/service.h"
 #include "sim/workloads/workload.h"
 
@@ -578,6 +579,7 @@ const struct fl__tenant fl__redis_tenant = {
     .rest = rest,
     .probe = probe,
     .probe_state = probe_state,
+    .check_repairs = fl__repair_costs_check,
     .check_service = check_service,
     .settle = settle,
     .state = state,

@@ -5,22 +5,10 @@
  *   S13  No leader offers its state in place of entries that take less than that.
  *
  * The check takes each member's position from that member, and not from what the others know of it. */
-#ifndef FL_SIM_NODES_REPAIR_COSTS_H
-#define FL_SIM_NODES_REPAIR_COSTS_H
-
-#include <fairlead/raft.h>
+#ifndef FL_SIM_SERVICE_REPAIR_COSTS_H
+#define FL_SIM_SERVICE_REPAIR_COSTS_H
 
 struct fl_sim_life;
-
-/* For each node; valid when zeroed. */
-struct fl__repair_costs {
-    fl_id id;
-    fl_index commit; /* The highest that this member has had. */
-    /* Of its process: */
-    uint64_t boot;
-    bool is_exempt;
-    const struct fl__repair_costs *owed; /* The compaction under way must keep what this member lacks. */
-};
 
 void fl__repair_costs_check(struct fl_sim_life *life); /* After each step. */
 

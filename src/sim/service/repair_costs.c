@@ -1,5 +1,5 @@
 /* repair_costs.c - compares each compaction and offer with what the members lack: see repair_costs.h. */
-#include "sim/nodes/repair_costs.h"
+#include "sim/service/repair_costs.h"
 
 #include "host/node/host.h"
 #include "host/node/snapshot_files.h"
