@@ -323,7 +323,7 @@ TEST(test_a_joiner_whose_log_lacks_its_addition_claims_nothing)
         assert_int_equal(set_propose(leader, large, sizeof large), FL_OK);
         set_await(set, &leader->is_asking);
     }
-    leader->node->snapshots.is_given = false; /* Or it would send its small state instead. */
+    leader->node->options.segment_size = 64 << 20; /* Or it would send its small state instead. */
     set->world->settings.link_rate = sizeof large / 3;
     change(set, 0, FL_CHANGE_ADD, 1, 1);
     for (int k = 0; k < 1000 && set_status(joiner).commit == 0; k++)

@@ -233,6 +233,7 @@ TEST(test_a_picture_is_given_up_before_another_state_is_loaded)
     for (int k = 0; k < 3; k++) {
         for (int j = 0; j < 120; j++)
             (void)nodes_propose(&nodes, nodes_await_leader(&nodes));
+        nodes_run(&nodes, NODES_SECOND); /* A long log after the snapshot would cause a second transfer. */
         assert_int_equal(fl_node_snapshot(nodes.hosts[nodes_await_leader(&nodes)].node), FL_OK);
         nodes_run(&nodes, NODES_SECOND);
     }
