@@ -190,7 +190,7 @@ bool fl__peer_state_others_are_full(const struct fl_node *node)
     return fl__roster_agree(&node->roster, space) < HAS_SPACE;
 }
 
-static bool stores(const struct fl__peer_state *state)
+bool fl__peer_state_stores(const struct fl__peer_state *state)
 {
     return state->takes_part && !state->is_full && !state->health.is_hung && !state->health.cannot_catch_up;
 }
@@ -198,7 +198,7 @@ static bool stores(const struct fl__peer_state *state)
 /* Large entries too. */
 static bool stores_all(const struct fl__peer_state *state)
 {
-    return stores(state) && !state->is_room_final;
+    return fl__peer_state_stores(state) && !state->is_room_final;
 }
 
 bool fl__peer_state_reaches_quorum(const struct fl_node *node)
@@ -228,9 +228,9 @@ uint64_t fl__peer_state_quorum_room(const struct fl_node *node)
             peer.match < node->status.commit)
             continue;
         const uint64_t told = slot->state.room != 0 ? slot->state.room : UINT64_MAX;
-        room[fl__roster_place(&node->roster, slot->member.id)] = slot->state.is_full    ? 1
-                                                                 : stores(&slot->state) ? told
-                                                                                        : 0;
+        room[fl__roster_place(&node->roster, slot->member.id)] = slot->state.is_full                   ? 1
+                                                                 : fl__peer_state_stores(&slot->state) ? told
+                                                                                                       : 0;
     }
     const uint64_t agreed = fl__roster_agree(&node->roster, room);
     return agreed > 0 ? agreed : UINT64_MAX;

@@ -13,6 +13,8 @@
 
 #include <fairlead/node.h>
 
+struct fl__peer_state;
+
 bool fl__peer_state_is_full(const struct fl_node *node);  /* This node's disk is nearly full. */
 bool fl__peer_state_can_lead(const struct fl_node *node); /* It has the space that a leader needs. */
 void fl__peer_state_tell(struct fl_node *node);           /* Sends the present state to all peers. */
@@ -31,5 +33,6 @@ bool fl__peer_state_others_are_full(const struct fl_node *node);
 bool fl__peer_state_others_have_space(const struct fl_node *node);
 /* This node and its connected peers have a majority of disks that are neither full nor hung. */
 bool fl__peer_state_reaches_quorum(const struct fl_node *node);
+bool fl__peer_state_stores(const struct fl__peer_state *state); /* Whether that member can store entries. */
 
 #endif

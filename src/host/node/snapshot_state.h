@@ -130,6 +130,7 @@ struct fl__snapshot_state {
     uint64_t grown_before;   /* Bytes that had been written to the log when it was applied. */
     uint64_t grown_at_start; /* The log's size as this process began; 0 once a marker was applied. */
     fl_index full_at;        /* The log's last entry when it last refused a command as full. */
+    bool can_free_log;       /* Log is kept for another member. Setting `full_at` releases it. */
     uint64_t refused_size;   /* The size of that command, up to that of a segment. */
     fl_time_us hasty_until;  /* Before that, the next marker would follow closely on the last one. */
     struct fl__early early;

@@ -426,8 +426,12 @@ static int own_room_for(struct fl_node *node, struct batch *batch, uint64_t size
         return FL_OK;
     int result = fl__wal_room(node->wal, batch->count + 1, batch->size + size);
     if (result == FL_ELOGFULL) {
-        fl__events_log_full(node);
+        if (node->snapshots.can_free_log && node->snapshots.full_at != node->status.last)
+            fl__node_wake(node);
         node->snapshots.full_at = node->status.last;
+        if (node->snapshots.can_free_log)
+            return FL_EFULL;
+        fl__events_log_full(node);
         node->snapshots.refused_size =
             size < fl__options_segment_size(&node->options) ? size : fl__options_segment_size(&node->options);
     }

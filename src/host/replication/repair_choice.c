@@ -5,6 +5,7 @@
 #include "host/node/faults.h"
 #include "host/node/host.h"
 #include "host/node/level.h"
+#include "host/node/peer_state.h"
 #include "host/node/snapshot_files.h"
 #include "host/replication/fatal.h"
 
@@ -20,16 +21,32 @@ static bool is_cheaper(const struct fl_node *node, fl_index prev, fl_index last)
                                                                     margin;
 }
 
+/* Entries begin to flow at once, and have no rate limit. So a member that commits depend on gets those. */
+static bool commits_without(const struct fl_node *node, const struct fl__slot *member)
+{
+    uint64_t stores[FL_MEMBERS_MAX + 1] = {0}; /* A node that is no member has the place after the last. */
+    stores[fl__roster_place(&node->roster, node->identity.incarnation)] = 1;
+    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
+        const struct fl__slot *slot = &node->transport.slots[k];
+        if (slot != member && slot->used && slot->is_up && fl__peer_state_stores(&slot->state) &&
+            slot->replica->choice.term != node->status.term)
+            stores[fl__roster_place(&node->roster, slot->member.id)] = 1;
+    }
+    return fl__roster_agree(&node->roster, stores) > 0;
+}
+
+/* The subscribers of a member that loads a snapshot would miss their messages. */
 static bool can_send_state(const struct fl_node *node, const struct fl__slot *slot)
 {
     return node->snapshots.is_given && (!node->snapshots.is_on_disk || node->snapshots.on_disk.size != 0) &&
            fl__node_level(node) >= FL__LEVEL_SNAPSHOTS && fl__node_may(node, FL__SEND_STATE) &&
            !fl__fatal_is_void(node, fl__snapshot_files_newest(node).index) &&
-           !slot->state.health.cannot_catch_up && !slot->replica->repeats_transfer;
+           !slot->state.health.cannot_catch_up && !slot->replica->repeats_transfer && !slot->state.listens &&
+           commits_without(node, slot);
 }
 
 /* An old snapshot leaves much log to send, and does not tell the state's present size. So the leader takes a
- * new one. The entries wait for that only briefly, because the marker may need this member to commit. */
+ * new one. The entries wait for that only briefly, because the save may be slow, or fail. */
 static bool await_snapshot(struct fl_node *node, struct fl__slot *slot, fl_index prev)
 {
     struct fl__repair_choice *choice = &slot->replica->choice;

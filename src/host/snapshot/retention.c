@@ -138,10 +138,10 @@ static void update_hold(struct fl_node *node, const struct fl__slot *slot, struc
     }
 }
 
-static bool is_log_short(const struct fl_node *node)
+static bool is_log_short(const struct fl_node *node, uint64_t growth)
 {
-    return fl__wal_used(node->wal) > node->options.log_size_max / 2 || fl__wal_lacks_space(node->wal) ||
-           fl__wal_is_near_budget(node->wal);
+    return fl__wal_used(node->wal) + growth > node->options.log_size_max / 2 ||
+           fl__wal_lacks_space(node->wal) || fl__wal_is_near_budget(node->wal);
 }
 
 /* As much must stay free as the log has grown, so the retention takes at most half of the spare space. */
@@ -158,7 +158,7 @@ static bool check_room(struct fl_node *node, const struct hold *hold)
 {
     const uint64_t used = fl__wal_used(node->wal), written = fl__wal_written(node->wal) - hold->written;
     const uint64_t grown = written < used ? written : used, disk_free = fl__free_space_poll(node);
-    if (is_log_short(node))
+    if (is_log_short(node, 0))
         return false;
     const bool has_room = has_disk_room(node, disk_free, grown);
     if (!has_room && disk_free != FL__FREE_SPACE_UNKNOWN)
@@ -210,7 +210,8 @@ static fl_index find_missing_log(struct fl_node *node)
     /* The next compaction reaches the newest snapshot, or the one that is being recorded. */
     const fl_index reach = node->snapshots.is_noting ? node->status.last : kept[0].index;
     const fl_index stored = find_lowest_stored(node, reach);
-    if (stored == reach || is_log_short(node) ||
+    /* A retained log begins no file at a marker, so each snapshot may later hold on to one more file. */
+    if (stored == reach || is_log_short(node, 2 * fl__wal_next_size(node->wal)) ||
         (node->share.budget && fl__log_budget_is_tight(&node->share.budget->logs)))
         return 0;
     const fl_index gone = fl__wal_compacted(node->wal), low = stored > gone ? stored : gone;
@@ -240,6 +241,18 @@ static void tell_log(struct fl_node *node, struct fl__retention *retention, fl_i
         fl__snapshot_files_cut_log(node);
 }
 
+/* A command that finds the log full waits until the kept entries are gone, and is not refused for them. */
+static void note_freeable(struct fl_node *node, bool is_kept)
+{
+    struct fl__snapshot_state *snapshots = &node->snapshots;
+    if (is_kept) {
+        snapshots->can_free_log = true;
+    } else if (snapshots->can_free_log && !snapshots->is_noting && !fl__wal_is_freeing(node->wal)) {
+        snapshots->can_free_log = false;
+        fl__node_wake(node);
+    }
+}
+
 bool fl__retention_allows(const struct fl_node *node, fl_index index)
 {
     const fl_index retained = node->snapshot_tasks->retention->retained;
@@ -262,5 +275,6 @@ fl_time_us fl__retention_look(struct fl_node *node)
     retention->retained = lowest;
     const fl_index missing = node->raft ? find_missing_log(node) : 0;
     tell_log(node, retention, lowest == 0 || (missing != 0 && missing < lowest) ? missing : lowest);
+    note_freeable(node, missing != 0);
     return at;
 }

@@ -35,7 +35,8 @@ static bool is_exempt(const struct fl__life_node *keeper)
 {
     const struct fl_node *node = keeper->node;
     return fl__disk_free(keeper->disk) < AMPLE_SPACE || fl__wal_is_short(node->wal) ||
-           node->machine_report.lacks_space || fl__wal_used(node->wal) > node->options.log_size_max / 3 ||
+           node->machine_report.lacks_space ||
+           fl__wal_used(node->wal) + 2 * fl__wal_next_size(node->wal) > node->options.log_size_max / 3 ||
            node->snapshots.full_at != 0 ||
            (node->share.budget && node->share.budget->logs.size > node->share.budget->logs.size_max / 6) ||
            fl__wal_hole(node->wal, 0);

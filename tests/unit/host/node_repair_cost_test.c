@@ -172,27 +172,43 @@ TEST(test_a_small_state_is_sent_in_place_of_a_long_log)
     }
 }
 
-TEST(test_entries_are_sent_if_the_marker_needs_the_member)
+TEST(test_entries_are_sent_if_the_majority_needs_the_member)
 {
     struct scene scene;
     struct nodes *nodes = begin(&scene, false, SMALL_STATE, 1 << 30);
     nodes_kill(nodes, scene.absent);
     write_log(&scene, 100);
+    write_and_save(&scene, 1);
     nodes_kill(nodes, scene.other);
     bring_back(&scene, 0);
     disk_end(&scene.cluster);
 }
 
-TEST(test_entries_are_sent_if_the_member_cannot_take_the_state)
+TEST(test_entries_are_sent_if_the_member_has_subscribers_or_cannot_take_the_state)
+{
+    for (int listens = 0; listens < 2; listens++) {
+        struct scene scene;
+        struct nodes *nodes = begin(&scene, false, SMALL_STATE, 1 << 30);
+        nodes_kill(nodes, scene.absent);
+        write_log(&scene, 100);
+        assert_int_equal(nodes_open(nodes, scene.absent), FL_OK);
+        fl_node_listen(nodes->hosts[scene.absent].node, listens);
+        nodes->hosts[scene.absent].node->release.holds_offers = !listens;
+        nodes_must_settle(nodes, 5 * NODES_SECOND);
+        assert_int_equal(status_of(&scene, scene.absent).snapshots_installed, 0);
+        disk_end(&scene.cluster);
+    }
+}
+
+TEST(test_the_kept_log_gives_way_to_a_large_command)
 {
     struct scene scene;
-    struct nodes *nodes = begin(&scene, false, SMALL_STATE, 1 << 30);
+    struct nodes *nodes = begin(&scene, false, LARGE_STATE, 800 << 10);
     nodes_kill(nodes, scene.absent);
-    write_log(&scene, 100);
-    assert_int_equal(nodes_open(nodes, scene.absent), FL_OK);
-    nodes->hosts[scene.absent].node->release.holds_offers = true;
-    nodes_must_settle(nodes, 5 * NODES_SECOND);
-    assert_int_equal(status_of(&scene, scene.absent).snapshots_installed, 0);
+    write_and_save(&scene, 11);
+    assert_true(status_of(&scene, scene.leader).log_used > 240 << 10);
+    nodes->command_size = 600 << 10;
+    write_log(&scene, 1);
     disk_end(&scene.cluster);
 }
 
