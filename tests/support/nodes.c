@@ -343,6 +343,7 @@ int nodes_open(struct nodes *nodes, uint32_t n)
     fl__memory_crash_at(host->io, host->crash_at);
     fl__memory_fail(host->io, &host->failure);
     host->crash_at = 0;
+    host->is_closed = false;
     host->failure = (struct fl__memory_failure){0};
     host->held = (struct fl_entry){0};
     options.directory = nodes->options.directory ? nodes->options.directory : "data";
@@ -369,6 +370,8 @@ int nodes_open(struct nodes *nodes, uint32_t n)
         resume(host);
     const struct fl_snapshots functions = {
         .take = on_take, .read = on_read, .release = on_release, .load = on_load, .varies = nodes->varies};
+    if (result == FL_OK && nodes->wants_entries)
+        fl_node_listen(host->node, true);
     if (result == FL_OK && nodes->saves)
         assert_int_equal(fl_node_snapshots(host->node, &functions), FL_OK);
     return result;

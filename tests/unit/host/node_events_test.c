@@ -408,6 +408,7 @@ static void test_who_comes_back_far_behind_says_that_it_catches_up(void **state)
         (void)nodes_propose(&nodes, leader);
     assert_true(nodes_settle(&nodes, 20 * NODES_SECOND));
     forget(&nodes);
+    nodes.wants_entries = true;
     assert_int_equal(nodes_open(&nodes, late), FL_OK);
     assert_true(nodes_settle(&nodes, 20 * NODES_SECOND));
     nodes_run(&nodes, NODES_SECOND); /* The leader hears of it. */
@@ -458,6 +459,7 @@ static void test_the_repair_of_a_deposed_leader_counts_from_the_fork(void **stat
     const uint32_t old = part_logs(&nodes, 40), leader = nodes_await_leader(&nodes);
     write_entries(&nodes, leader, 500);
     assert_int_equal(repair_of(&nodes, leader, old).total, 0);
+    nodes.wants_entries = true;
     assert_int_equal(nodes_open(&nodes, old), FL_OK);
     const struct fl__repair_progress last = watch_repair(&nodes, leader, old);
     assert_int_equal(last.total, nodes_status(&nodes, leader).commit - 1);
@@ -477,6 +479,7 @@ static void test_a_repair_counts_only_the_entries_after_its_snapshot(void **stat
         nodes_snapshot(&nodes);
     }
     write_entries(&nodes, leader, 10);
+    nodes.wants_entries = true;
     assert_int_equal(nodes_open(&nodes, late), FL_OK);
     assert_int_equal(watch_repair(&nodes, leader, late).total, 10);
     assert_int_equal(nodes_status(&nodes, late).snapshots_installed, 1);
@@ -492,6 +495,7 @@ static void test_a_long_repair_includes_the_entries_that_were_written_meanwhile(
     nodes_run(&nodes, NODES_SECOND);
     nodes_crash(&nodes, late, FL__SURVIVES_ALL, 0);
     write_entries(&nodes, leader, 300);
+    nodes.wants_entries = true;
     assert_int_equal(nodes_open(&nodes, late), FL_OK);
     for (uint32_t step = 0; step < 50000 && repair_of(&nodes, leader, late).done == 0; step++)
         nodes_run(&nodes, 200);

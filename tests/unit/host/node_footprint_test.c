@@ -167,6 +167,7 @@ TEST(test_a_follower_on_a_full_disk_splits_a_batch_that_exceeds_its_next_file)
     nodes_close(&nodes, follower);
     fl__disk_set_capacity(nodes.hosts[follower].disk, fl__disk_used(nodes.hosts[follower].disk));
     write_some(&nodes, 100);
+    nodes.wants_entries = true;
     assert_int_equal(nodes_open(&nodes, follower), FL_OK);
     nodes_run(&nodes, 3 * NODES_SECOND);
     assert_int_equal(log_of(&nodes, follower)->layout.segment_count, 2);

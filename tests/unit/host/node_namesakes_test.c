@@ -216,6 +216,7 @@ TEST(test_a_joiner_is_told_that_a_member_has_not_received_its_addition)
     nodes_link(nodes, pair.leader, late, false);
     pair.successor = nodes_add(nodes);
     nodes->hosts[pair.successor].join = &joins;
+    nodes->wants_entries = true;
     start(&pair, pair.successor);
     ask_to_replace(&pair, (struct fl_node_change){.is_learner = true});
     assert_int_equal(await_answer(&pair), FL_OK);

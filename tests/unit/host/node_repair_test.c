@@ -151,6 +151,7 @@ TEST(test_damage_that_a_leader_finds_when_a_member_lacks_entries_is_mended)
     nodes_close(&nodes, away);
     propose_to(&nodes, leader, 200);
     nodes_damage(&nodes, leader, 50);
+    nodes.wants_entries = true;
     assert_int_equal(nodes_open(&nodes, away), FL_OK);
     nodes_must_settle(&nodes, 10 * NODES_SECOND);
     nodes_run(&nodes, 5 * NODES_SECOND);
@@ -280,6 +281,7 @@ TEST(test_a_log_that_breaks_off_in_an_older_file_is_sent_again_from_there)
         begin(&nodes, 3, seed);
         propose_to(&nodes, 0, 200);
         const uint32_t n = follower(&nodes);
+        nodes.wants_entries = true;
         nodes_close(&nodes, n);
         const struct nodes_record place = nodes_record(&nodes, n, 100);
         fl__disk_set_unreadable(nodes.hosts[n].disk, place.path, place.offset / PAGE * PAGE, PAGE);

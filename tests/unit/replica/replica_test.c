@@ -334,13 +334,13 @@ TEST(test_a_member_without_its_disk_replaces_itself_and_streams_the_snapshot)
     for (int n = 0; n < 3; n++)
         start(n);
     assert_int_equal(write_to(2, "b"), 1);
-    halt(2);
     for (int k = 0; k < 3; k++) {
         static char large[100000];
         write_to(0, memset(large, '+', sizeof large - 1));
-        take_snapshot(0);
-        take_snapshot(1);
+        for (int n = 0; n < 3; n++)
+            take_snapshot(n);
     }
+    halt(2);
     (void)snprintf(members[2].directory, sizeof members[2].directory, "%s/new", place.path);
     start(2);
     assert_int_equal(write_to(2, "+"), 5);
