@@ -188,6 +188,7 @@ static void follow(struct fl_node *node, struct fl__slot *slot, fl_index has)
     slot->replica->repair_sent = peer.entries_sent;
     slot->replica->repair_rejections = peer.rejections;
     slot->replica->repair_is_needed = peer.next <= has;
+    slot->replica->repair_has_snapshot = false;
 }
 
 /* A new leader's own first entry is news to everybody. */
@@ -251,7 +252,9 @@ static void tell_repair(struct fl_node *node, const struct fl__slot *slot, const
         .round_trips = (uint32_t)(peer->rejections - slot->replica->repair_rejections),
     };
     char found[64] = "and found the conflict at once";
-    if (event.round_trips > 0)
+    if (slot->replica->repair_has_snapshot && event.index + event.entries <= event.other)
+        (void)snprintf(found, sizeof found, "and its state in place of the earlier ones");
+    else if (event.round_trips > 0)
         (void)snprintf(found, sizeof found, "after %u round trip%s to find the conflict",
                        (unsigned)event.round_trips, event.round_trips == 1 ? "" : "s");
     fl__tell(node, FL_LOG_INFO, &event, "repaired the log of %s from entry %llu on: sent it %llu entr%s, %s",

@@ -118,6 +118,7 @@ struct fl__replica {
     fl_index repair_from, repair_to;
     uint64_t repair_sent, repair_rejections; /* The core's counters when the catch-up began. */
     bool repair_is_needed;                   /* The member is known to lack entries. */
+    bool repair_has_snapshot;                /* It was offered a snapshot. */
     enum fl_message_type ignored;            /* The type of its last request that was ignored; 0: none. */
     fl_time_us ignored_at;
     uint64_t conflicts_total;

@@ -413,7 +413,7 @@ static void send_without_entries(struct fl_node *node, struct fl__slot *slot,
     fl__clock_sync_tell(node, slot, message);
     fl__slot_send_message(slot, message, NULL, 0);
     if (message->type == FL_MSG_SNAPSHOT) /* Behind the message, which tells the term. */
-        slot->replica->wants_offer = true;
+        slot->replica->wants_offer = slot->replica->repair_has_snapshot = true;
 }
 
 static void withhold_entries(struct fl_node *node, struct fl__slot *slot, const struct fl_message *append)

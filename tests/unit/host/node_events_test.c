@@ -482,6 +482,7 @@ static void test_a_repair_counts_only_the_entries_after_its_snapshot(void **stat
     nodes.wants_entries = true;
     assert_int_equal(nodes_open(&nodes, late), FL_OK);
     assert_int_equal(watch_repair(&nodes, leader, late).total, 10);
+    assert_non_null(strstr(only(&nodes, leader, FL_NODE_REPAIRED)->text, "10 entries, and its state"));
     assert_int_equal(nodes_status(&nodes, late).snapshots_installed, 1);
     end(&nodes);
 }
