@@ -17,6 +17,7 @@
 #include "host/common/thread_check.h"
 #include "host/node/host.h"
 #include "host/node/snapshot_files.h"
+#include "host/replication/fatal.h"
 #include "host/snapshot/receive.h"
 
 #define TIMEOUT_US 300000000u /* For the leader to save its state; a transfer that runs has no limit. */
@@ -100,7 +101,8 @@ static void give_up(struct fl_node *node, fl_time_us rest_us)
 {
     if (node->snapshots.resync.step == FL__RESYNC_PAUSED)
         fl__say(&node->log, FL_LOG_WARN, "keeps its own state: %s",
-                rest_us > 0 ? "no snapshot has arrived" : "the leader has changed");
+                node->status.term == node->snapshots.resync.term ? "no snapshot has arrived"
+                                                                 : "the leader has changed");
     node->snapshots.resync = (struct fl__resync){.next_at = node->now + rest_us};
     fl__node_wake(node);
 }
@@ -127,7 +129,9 @@ fl_time_us fl__resync_look(struct fl_node *node)
     }
     if (is_paused && fl__snapshot_receive_is_busy(node) && node->status.role != FL_LEADER)
         return UINT64_MAX;
-    if (node->status.term != resync->term || (!is_paused && !node->snapshots.is_requested))
+    /* No member keeps a snapshot at a void marker, such as one before a switch. */
+    if (node->status.term != resync->term ||
+        (is_paused ? fl__fatal_is_void(node, resync->marker) : !node->snapshots.is_requested))
         give_up(node, 0);
     else if (node->now >= resync->give_up_at)
         give_up(node, REST_US);

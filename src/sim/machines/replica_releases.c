@@ -290,6 +290,9 @@ static void rescue(struct fl__replica_history *history, const struct fl__life_no
     struct fl_sim_life *life = history->life;
     const struct fl__machine_report *advice = &member->node->machine_report;
     struct fl_error_report report;
+    /* A clean stop cannot save the writes of an earlier cut before it has run them all again. */
+    for (size_t k = history->position_count - 1; history->positions[k].index >= advice->cut_at; k--)
+        releases->may_need_operator |= history->positions[k].is_accepted;
     if (!releases->may_need_operator && !history->programs.is_spoiled)
         fl__life_fail(life, "operator",
                       "operator: a cut needs the operator, although no fault has caused it");

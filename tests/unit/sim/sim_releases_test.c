@@ -68,4 +68,6 @@ TEST(test_the_seeds_that_have_found_bugs_pass)
     run(FL_SIM_RELEASES, 1493401638, &reached); /* The level had begun, and no build was listed yet. */
     run(FL_SIM_RELEASES, 2100006476, &reached); /* A void snapshot held up the rollback of a switch. */
     run(FL_SIM_RELEASES, 2200012523, &reached); /* The advice for a cut named the barred build. */
+    run(FL_SIM_RELEASES, 2600007369, &reached); /* An outvoted member waited at a marker before the switch. */
+    run(FL_SIM_RELEASES, 2600002130, &reached); /* A stop interrupted the replay of an accepted cut. */
 }
