@@ -97,8 +97,7 @@ struct nodes {
     bool varies;             /* and equal ones need not be saved as the same bytes. */
     uint32_t padding;        /* Zeros at the end of what is saved; the same in all lives. */
     bool keeps_missing_logs; /* Also with padding, the nodes keep the log that another lacks. */
-    bool
-        wants_entries; /* Nodes open with a subscriber, so that no small state replaces a repair by entries. */
+    bool wants_entries;      /* Nodes open with a subscriber, so a leader prefers entries to its state. */
     /* Called first for each entry, unless NULL: whether the host holds it, and why, as for fl_node_hold().
      * */
     bool (*holds)(struct nodes_host *host, const struct fl_entry *entry, const char **why);

@@ -127,7 +127,13 @@ try {
   [1, 2].forEach(startNode);
   await says(nodes[2], /installed the state after entry \d+ from n1/);
 
-  // The log is compacted without a copy, and the third node gets the state while jobs are added.
+  // The third node gets the state while jobs are added.
+  startNode(3);
+  expected.push(...jobs('meanwhile', 2000));
+  await add(nodes[1], expected.slice(-2000));
+  await says(nodes[3], /installed the state[^]*is ready/);
+
+  // No member lacks entries now, so the log is compacted, without a copy of the database.
   // Only further writes lead to a compaction, because a log is cut at the position before the last.
   let rounds = 0;
   await until('a compaction', async () => {
@@ -136,10 +142,6 @@ try {
     await add(nodes[2], large);
     return rounds >= 3 && !existsSync(path('n2', 'log-0000000000000002'));
   }, { explain });
-  startNode(3);
-  expected.push(...jobs('meanwhile', 2000));
-  await add(nodes[1], expected.slice(-2000));
-  await says(nodes[3], /installed the state[^]*is ready/);
 
   // All are killed while one adds jobs. One loses its database.
   const risky = jobs('risky', 20000), before = linesOf(nodes[3]).length;
