@@ -121,6 +121,7 @@ void fl__releases_open(const struct fl__replica_state *state)
     char path[FL__PATH_MAX];
     size_t size;
     host->was_judged = fl__release_record_find(&node->release.record, host->dispatcher->build.id) != NULL;
+    host->lacked_names = node->release.record.count == 0;
     host->opened = node->release.record.opened;
     host->has_evidence = false;
     if (is_hurt(state->member) ||
@@ -178,7 +179,7 @@ void fl__releases_check(struct fl__replica_state *state)
     /* A name protects only once the member's own files have a name to compare it with. */
     const bool knows_name = releases->is_named && release->record.count > 0;
     state->is_blind = release->mode == FL__RELEASE_UNADMITTED && !host->has_evidence && !knows_name;
-    state->program.was_wrong |= state->is_blind && !build->is_compatible;
+    state->program.was_wrong |= (state->is_blind || host->lacked_names) && !build->is_compatible;
     /* Local reads may have seen that replay, so it keeps a cut from being automatic. */
     releases->may_need_operator |= state->is_blind && build->logic != releases->serving->logic &&
                                    release->written > release->checkpoint.id.index;

@@ -37,6 +37,7 @@ struct fl__deployment {
     uint64_t damaged;   /* A hash of the checkpoint after the last damage. */
     bool has_evidence;  /* The history on its disk shows that the running build has another logic. */
     bool was_judged;    /* The configuration on its disk lists that build. */
+    bool lacked_names;  /* That configuration lists no build, so any build replays below the level. */
     bool has_stood_by;
     fl_index opened; /* The entry that has begun the release on its disk. */
 };

@@ -70,4 +70,5 @@ TEST(test_the_seeds_that_have_found_bugs_pass)
     run(FL_SIM_RELEASES, 2200012523, &reached); /* The advice for a cut named the barred build. */
     run(FL_SIM_RELEASES, 2600007369, &reached); /* An outvoted member waited at a marker before the switch. */
     run(FL_SIM_RELEASES, 2600002130, &reached); /* A stop interrupted the replay of an accepted cut. */
+    run(FL_SIM_RELEASES, 2600012239, &reached); /* A joiner discards its replay of writes below the level. */
 }
