@@ -113,7 +113,7 @@ void fl__releases_fill_options(const struct fl__replica_state *state, struct fl_
 }
 
 /* A trial can replay from the older snapshot, if the log reaches back to it, but not across a switch. */
-void fl__releases_open(const struct fl__replica_state *state)
+static void find_evidence(const struct fl__replica_state *state)
 {
     const struct fl_node *node = state->member->node;
     struct fl__deployment *host = host_of(state);
@@ -135,6 +135,19 @@ void fl__releases_open(const struct fl__replica_state *state)
         fl__max(fl__wal_compacted(node->wal), fl__max(node->release.since, node->release.record.base));
     host->has_evidence = kept[0].index >= oldest &&
                          other > fl__max(kept[kept[1].index >= oldest].index, node->release.record.opened);
+}
+
+static void note_blindness(const struct fl__replica_state *state)
+{
+    const struct fl__deployment *host = host_of(state);
+    state->build->was_blind |= !host->has_evidence && !state->history->releases.is_named && !host->was_judged;
+}
+
+/* A process may get its build admitted, and end before any check. */
+void fl__releases_open(const struct fl__replica_state *state)
+{
+    find_evidence(state);
+    note_blindness(state);
 }
 
 /* From here on, members may report different states, and outvote each other. */
@@ -183,7 +196,7 @@ void fl__releases_check(struct fl__replica_state *state)
     /* Local reads may have seen that replay, so it keeps a cut from being automatic. */
     releases->may_need_operator |= state->is_blind && build->logic != releases->serving->logic &&
                                    release->written > release->checkpoint.id.index;
-    build->was_blind |= !host->has_evidence && !releases->is_named && !host->was_judged;
+    note_blindness(state);
     if (release->mode == FL__RELEASE_RUNS && release->record.opened > releases->opened) {
         releases->opened = release->record.opened;
         releases->serving = build;
