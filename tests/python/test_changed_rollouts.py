@@ -282,22 +282,26 @@ def test_a_member_that_has_missed_the_switch_copies_the_state(shops: Shops, retu
 
 @long_only
 @pytest.mark.parametrize("absent", [3, 4], ids=["voter", "learner"])
-def test_a_member_that_is_down_blocks_an_automatic_cut(shops: Shops, absent: int) -> None:
+def test_a_switch_waits_for_the_member_that_has_saved_the_last_writes(shops: Shops, absent: int) -> None:
     shops.begin()
     shops.start(4, learner=True)
-    for value in range(11, 21):  # A stop may leave no write beyond the checkpoints, and then no cut is needed.
-        shops.serve()
-        shops.stop(CTRL_C)
-        for n in {1, 2, 3, 4} - {absent}:
-            shops.start(n, price(value), learner=n == 4)
-        shops.wait(lambda: shops[1].is_ready() or shops.status(1).get("cut_at"))
-        if is_blocked := not shops[1].is_ready():
-            assert_no_service(shops)
-        shops.start(absent, price(value), learner=absent == 4)
-        if is_blocked:
-            break
-    assert is_blocked
-    shops.check(*range(10, value + 1))
+    others = {1, 2, 3, 4} - {absent}
+    earlier = {path: path.read_bytes() for path in map(shops.checkpoint, others - {4})}
+    shops.serve()
+    shops.end_load()
+    shops.charges(10)
+    shops.charges(10, absent)
+    shops.stop(CTRL_C, absent)
+    shops.stop(KILL)
+    for path in map(shops.checkpoint, others):
+        path.write_bytes(earlier.get(path, b""))
+    for n in others:
+        shops.start(n, price(12), learner=n == 4)
+    await_cut(shops)
+    assert_no_service(shops)
+    shops.start(absent, price(12), learner=absent == 4)
+    shops.wait(lambda: all(member.is_ready() for member in shops.values()))
+    shops.check(10, 12)
 
 
 @long_only
