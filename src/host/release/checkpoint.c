@@ -12,6 +12,7 @@
 #include "host/snapshot/tasks.h"
 
 #define DELAY_US 600000u /* So the save ends before the comparison that follows a write after a second. */
+#define RETRY_US 5000000u
 #define TIME_SHARE 100
 #define SPARE_STATES 3 /* The disk must have room for this file, and then for a snapshot that has grown. */
 
@@ -81,6 +82,12 @@ static void on_step(struct fl_io_op *op)
     } else if (own->step == FL__CHECKPOINT_RENAMING && op->result >= 0) {
         own->step = FL__CHECKPOINT_SYNCING;
         node->io->vtable->sync_directory(node->io, op, node->directory);
+    } else if (own->step == FL__CHECKPOINT_RENAMING && fl__is_access_error(op->result)) {
+        own->step = FL__CHECKPOINT_IDLE;
+        own->has_file = true;
+        own->promote_at = fl__node_now(node) + RETRY_US;
+        fl__say(&node->log, FL_LOG_WARN, "cannot turn its checkpoint into a snapshot: %s; tries again",
+                fl_error_text((int)op->result));
     } else {
         own->step = FL__CHECKPOINT_NOTING;
         if (op->result >= 0)
@@ -208,6 +215,6 @@ void fl__checkpoint_advance(struct fl_node *node)
         give_up_file(node, own, false);
     else if (own->waits && node->applier.applying == FL__APPLYING_NOTHING && fl__save_checkpoint(node))
         own->saving = node->applier.applied;
-    else if (may_promote(node, id->index))
+    else if (node->now >= own->promote_at && may_promote(node, id->index))
         give_up_file(node, own, true);
 }

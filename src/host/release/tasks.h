@@ -49,6 +49,7 @@ struct fl__checkpoint_task {
     fl_index saving, saved;      /* The entries of the running save, and of this process's last good one. */
     fl_time_us due_at, ended_at; /* The first is 0 while all writes are saved. */
     fl_time_us pause_us;         /* After a failure; 0: the last attempt has succeeded. */
+    fl_time_us promote_at;       /* The earliest time for the next promotion. */
 };
 
 /* What a member that does not run waits for. */
