@@ -260,14 +260,13 @@ static void maybe_resume(struct process *process)
     struct fl__chance *chance = &run->history.chance;
     struct fl_node *node = process->dispatcher.node;
     const bool differs = node->machine_report.has_stopped;
-    struct fl_error_report report;
     if (!differs && !run->plan.resumes_packs)
         return;
     const bool is_wrong = process->state.program.taint != FL__TAINT_NONE;
     const enum fl_skip how = fl__chance_is(chance, differs && is_wrong ? 900 : 300) ? FL_SKIP_COPY
                              : differs                                              ? FL_SKIP_ACCEPT
                                                                                     : FL_SKIP_RETRY;
-    if (fl__chance_is(chance, 200) && fl_node_skip(node, node->fatal.halt.index, how, &report) == FL_OK)
+    if (fl__chance_is(chance, 200) && fl__releases_skip(&run->history, node, node->fatal.halt.index, how))
         fl__life_tell(process->state.member, "user", true, "is asked to get past an entry");
     schedule(process, FL__ENGINE, now(&process->driver) + REST_US);
 }

@@ -297,13 +297,23 @@ static bool continue_rollout(struct fl__replica_history *history)
     return has_deployed;
 }
 
+bool fl__releases_skip(struct fl__replica_history *history, struct fl_node *node, fl_index index,
+                       enum fl_skip how)
+{
+    const bool accepts_cut = how == FL_SKIP_ACCEPT && index == node->machine_report.cut_at;
+    if (fl_node_skip(node, index, how, NULL) != FL_OK)
+        return false;
+    for (size_t k = history->position_count - 1; accepts_cut && history->positions[k].index >= index; k--)
+        history->positions[k].is_accepted = true;
+    return true;
+}
+
 /* Follows the member's advice. A broken build cannot help, and neither may any after two logics have run. */
 static void rescue(struct fl__replica_history *history, const struct fl__life_node *member)
 {
     struct fl__replica_releases *releases = &history->releases;
     struct fl_sim_life *life = history->life;
     const struct fl__machine_report *advice = &member->node->machine_report;
-    struct fl_error_report report;
     /* A clean stop cannot save the writes of an earlier cut before it has run them all again. */
     for (size_t k = history->position_count - 1; history->positions[k].index >= advice->cut_at; k--)
         releases->may_need_operator |= history->positions[k].is_accepted;
@@ -317,11 +327,8 @@ static void rescue(struct fl__replica_history *history, const struct fl__life_no
     const bool is_hopeless =
         (old && old->cannot_load) || (history->programs.is_spoiled && releases->rescue_count > 0);
     if ((fl__chance_is(&releases->chance, 100) || is_hopeless) &&
-        fl_node_skip(member->node, advice->cut_at, FL_SKIP_ACCEPT, &report) == FL_OK) {
-        for (size_t k = history->position_count - 1; history->positions[k].index >= advice->cut_at; k--)
-            history->positions[k].is_accepted = true;
+        fl__releases_skip(history, member->node, advice->cut_at, FL_SKIP_ACCEPT))
         return;
-    }
     if (life->fault_at == FL__NEVER && ++releases->rescue_count > RESCUES_MAX)
         fl__life_fail(life, "release",
                       "release: the operator follows the advice for a cut, and that does not help");

@@ -70,6 +70,9 @@ void fl__releases_check(struct fl__replica_state *state);
 void fl__releases_stop(const struct fl__replica_state *state);
 /* A backup is restored, with one build on all members. */
 void fl__releases_restore(struct fl__replica_history *history);
+/* fl_node_skip() for every simulated operator: the rule `rewrite` must know of each accepted cut. */
+bool fl__releases_skip(struct fl__replica_history *history, struct fl_node *node, fl_index index,
+                       enum fl_skip how);
 /* The operator's next step. Sets life->deploy_at. */
 void fl__releases_act(struct fl__replica_history *history);
 

@@ -73,4 +73,5 @@ TEST(test_the_seeds_that_have_found_bugs_pass)
     run(FL_SIM_RELEASES, 2600012239, &reached); /* A joiner discards its replay of writes below the level. */
     run(FL_SIM_RELEASES, 2800004585, &reached); /* A joiner without a history had its build admitted. */
     run(FL_SIM_RELEASES, 2800023727, &reached); /* A lost permission ended the promotion of a checkpoint. */
+    run(FL_SIM_RELEASES, 2900001633, &reached); /* A member that had stopped at a cut accepted that cut. */
 }
