@@ -5,6 +5,7 @@
  * that a program may open its nodes on one thread and run them on another; but who turns it by hand is at
  * home between the turns as well. */
 #include "engine.h"
+#include "sanitizer.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -98,6 +99,7 @@ static struct post *take_all(struct posts *posts)
     struct post *first = NULL;
     for (struct post *post = __atomic_exchange_n(&posts->last, NULL, __ATOMIC_SEQ_CST), *next; post;
          post = next) {
+        fl__sanitizer_acquire(post);
         next = post->next;
         post->next = first;
         first = post;
@@ -111,6 +113,7 @@ void fl__posts_stop(struct engine *engine)
     struct posts *posts = &engine->posts;
     while (__atomic_load_n(&posts->poster_count, __ATOMIC_ACQUIRE) > 0)
         (void)usleep(100);
+    fl__sanitizer_acquire(&posts->poster_count);
     for (struct post *post = take_all(posts), *next; post; post = next) {
         next = post->next;
         free(post);
@@ -157,12 +160,14 @@ int fl_io_uv_post(struct fl_io *io, void (*call)(void *context), void *context)
     if (!post)
         return FL_ENOMEM;
     *post = (struct post){.call = call, .context = context};
+    fl__sanitizer_release(post);
     __atomic_add_fetch(&posts->poster_count, 1, __ATOMIC_RELAXED);
     while (!__atomic_compare_exchange_n(&posts->last, &post->next, post, false, __ATOMIC_SEQ_CST,
                                         __ATOMIC_RELAXED))
         continue;
     if (!__atomic_exchange_n(&posts->is_awake, true, __ATOMIC_SEQ_CST))
         wake_loop(posts);
+    fl__sanitizer_release(&posts->poster_count);
     __atomic_sub_fetch(&posts->poster_count, 1, __ATOMIC_RELEASE);
     return FL_OK;
 }

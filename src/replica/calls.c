@@ -1,6 +1,8 @@
 /* calls.c - the calls that any thread makes on a replica. A write or a read is a submission that waits. */
 #include "replica/threads.h"
 
+#include "io/sanitizer.h"
+
 #include <linux/futex.h>
 #include <sched.h>
 #include <stdio.h>
@@ -39,8 +41,10 @@ static struct waiter *create_waiter(bool wants_result)
 
 static void release_waiter(struct waiter *waiter)
 {
+    fl__sanitizer_release(&waiter->references);
     if (--waiter->references > 0)
         return;
+    fl__sanitizer_acquire(&waiter->references);
     free(waiter->result.data);
     free(waiter);
 }
@@ -58,6 +62,7 @@ static void wake_waiter(void *context, int outcome, const void *result, size_t s
     waiter->age_us = waiter->read_age_us && outcome == FL_OK ? *waiter->read_age_us : UINT64_MAX;
     waiter->outcome = has_result && !copy ? FL_ENORESULT : outcome;
     waiter->result = (struct fl_result){copy, copy ? size : 0};
+    fl__sanitizer_release(&waiter->state);
     if (atomic_exchange(&waiter->state, WAITER_DONE) == WAITER_ASLEEP)
         (void)syscall(SYS_futex, &waiter->state, FUTEX_WAKE_PRIVATE, 1, NULL, NULL, 0);
     release_waiter(waiter);
@@ -100,6 +105,8 @@ static int await(struct waiter *waiter, fl_time_us until, int otherwise, struct 
 {
     sleep_until(waiter, until);
     const bool is_done = waiter->state == WAITER_DONE;
+    if (is_done)
+        fl__sanitizer_acquire(&waiter->state);
     const int outcome = is_done ? waiter->outcome : otherwise;
     if (age_us && is_done)
         *age_us = waiter->age_us;
