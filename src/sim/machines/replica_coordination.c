@@ -83,16 +83,46 @@ static void check_unconfirmed(const struct fl__replica_state *state, uint64_t ag
         fl__replica_state_fail(state, "age", "a read misses a command that is older than its age_us");
 }
 
+/* 0: the member does not know. */
+static fl_term term_at(const struct fl__replica_state *state, fl_index index)
+{
+    const struct fl_node *node = state->observer.dispatcher->node;
+    return node && node->raft && index <= node->status.commit ? fl_raft_term_at(node->raft, index) : 0;
+}
+
+/* The node may have passed a later term's first entry, which the state's index does not show. */
+static void check_query_clocks(struct fl__replica_state *state, const struct fl_command *query)
+{
+    struct fl__query_clocks *last = &state->observer.last_query;
+    const struct fl_node *node = state->observer.dispatcher->node;
+    if ((node && node->status.term == last->term && query->time_us < last->time_us) ||
+        query->time_us < state->history->positions[state->position].time_us)
+        fl__replica_state_fail(state, "clock", "a query's clock is behind an earlier query, or a command");
+    *last =
+        (struct fl__query_clocks){query->index, term_at(state, query->index), query->time_us, query->wall_us};
+    state->history->coordination.last_query = *last;
+}
+
+void fl__coordination_check_command(const struct fl__replica_state *state,
+                                    const struct fl__replica_call *call, const struct fl_command *command)
+{
+    const struct fl__query_clocks *query = &call->earlier_query;
+    if (query->term == 0 || query->term != term_at(state, command->index))
+        return;
+    if (command->time_us < query->time_us)
+        fl__replica_state_fail(state, "clock", "a query's time is ahead of a command that was called later");
+    if (command->index == query->index + 1 &&
+        command->wall_us - command->time_us != query->wall_us - query->time_us)
+        fl__replica_state_fail(state, "clock", "a query's date does not fit that of the next command");
+}
+
 void fl__coordination_check_query(struct fl__replica_state *state, struct fl__replica_call *call,
                                   const struct fl_command *query, bool must_wait)
 {
     struct fl__replica_observer *observer = &state->observer;
     if (call->is_local || call->is_waiting)
         check_unconfirmed(state, query->age_us);
-    if (query->time_us < observer->query_time_us ||
-        query->time_us < state->history->positions[state->position].time_us)
-        fl__replica_state_fail(state, "clock", "a query's clock is behind an earlier query, or a command");
-    observer->query_time_us = query->time_us;
+    check_query_clocks(state, query);
     if (state->position > observer->least_position)
         observer->least_position = state->position;
     if (call->is_waiting) {

@@ -8,7 +8,9 @@
  *   visible  A local or waiting read sees no state that is quarantined, in doubt, or older than one that its
  *            process has shown or started with.
  *   age      The state of such a read has all that a call had returned more than `age_us` ago.
- *   clock    The clock of a query never goes back within a process, and is not behind the state.
+ *   clock    The time of a query is not behind its state. Within the term of that state, it is not ahead of
+ *            a later query of its process, or of a command that is called later. Its date differs from its
+ *            time by as much as that of a command in the next entry.
  *   status   `change` rises with each change. A term has one leader, whom all members name in peace. */
 #ifndef FL_SIM_MACHINES_REPLICA_COORDINATION_H
 #define FL_SIM_MACHINES_REPLICA_COORDINATION_H
@@ -22,6 +24,13 @@ struct fl__replica_call;
 struct fl__replica_history;
 struct fl__replica_state;
 
+/* The clocks that a query has seen, and the last entry of its state. Term 0: unknown. */
+struct fl__query_clocks {
+    fl_index index;
+    fl_term term;
+    uint64_t time_us, wall_us;
+};
+
 /* Of a run. */
 struct fl__replica_coordination {
     struct fl__chance chance;
@@ -30,6 +39,7 @@ struct fl__replica_coordination {
     uint64_t timers_end_us;    /* Later deadlines are hidden, so that a periodic timer lets the run end. */
     uint32_t vain_timer_count; /* Timer's entries in peace since the last position. */
     fl_time_us lags_since, looked_at;
+    struct fl__query_clocks last_query;
     struct {
         fl_term term;
         const struct fl__life_node *member;
@@ -46,9 +56,9 @@ struct fl__replica_observer {
     bool is_applier_idle;    /* It has found no work, and was not woken since. */
     bool must_catch_up;      /* It has started with an empty log, and has not been ready since. */
     uint64_t least_position; /* By the rule `visible`. */
-    uint64_t query_time_us;  /* By the rule `clock`. */
     uint32_t waiting_count;  /* These reads may never end, so they are not in the member's call_count. */
     uint64_t waiting_seen;   /* The sum of the positions at which they last ran. */
+    struct fl__query_clocks last_query;
 };
 
 void fl__coordination_draw(struct fl__replica_history *history);
@@ -63,6 +73,9 @@ void fl__coordination_begin_work(struct fl__replica_state *state);
 /* Checks the state that a query sees, and notes that in the call. */
 void fl__coordination_check_query(struct fl__replica_state *state, struct fl__replica_call *call,
                                   const struct fl_command *query, bool must_wait);
+/* The call's command is applied for the first time. */
+void fl__coordination_check_command(const struct fl__replica_state *state,
+                                    const struct fl__replica_call *call, const struct fl_command *command);
 /* `done` runs for the call. True: it may fail before its deadline, because the member does not serve. */
 bool fl__coordination_end_call(struct fl__replica_state *state, const struct fl__replica_call *call,
                                int outcome);

@@ -80,11 +80,12 @@ struct fl__replica_call {
     size_t first_call;   /* Of its process. */
     size_t last_applied; /* In a process's first call: the latest of its calls that was applied. */
     fl_time_us deadline;
-    uint32_t version;     /* That its command needs. */
-    uint64_t returned;    /* The history's, when the call began. */
-    uint64_t position;    /* After its command, or where its query ran. */
-    uint64_t awaited;     /* Its query answers "not yet" before this position. */
-    uint64_t result_hash; /* Of what the application wrote there. */
+    uint32_t version;                      /* That its command needs. */
+    uint64_t returned;                     /* The history's, when the call began. */
+    uint64_t position;                     /* After its command, or where its query ran. */
+    uint64_t awaited;                      /* Its query answers "not yet" before this position. */
+    uint64_t result_hash;                  /* Of what the application wrote there. */
+    struct fl__query_clocks earlier_query; /* The last one on any member before the call began. */
     bool is_read, is_of_peace, is_accepted, is_applied, is_applied_by_caller, is_done, is_refused;
     bool is_local, is_waiting;
 };
