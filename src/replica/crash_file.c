@@ -12,6 +12,7 @@ struct content {
     struct fl_crash_record record;
     struct fl__applier_progress progress;
     struct fl__callback_crashes callbacks;
+    fl_index passed; /* As in the record, but also after the replay. */
 };
 
 #define IS_SHARED(field) (offsetof(struct fl__crashes, field) == offsetof(union fl__crash_content, field))
@@ -47,6 +48,8 @@ static void count_crash(struct fl__crash_file *crashes)
         *found = (struct fl__callback_crashes){
             .running = {callback}, .crashed = callback, .count = before + (before < UINT8_MAX)};
         fields_of(crashes)->mark = 0;
+    } else if (fields_of(crashes)->mark == 0) { /* The last process has ended outside all callbacks. */
+        found->count = 0;
     }
 }
 
@@ -64,6 +67,8 @@ bool fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_
     crashes->was_stale = fields->is_stale;
     if (content->progress.applied > fields->reached)
         fields->reached = content->progress.applied;
+    if (content->passed > fields->passed)
+        fields->passed = content->passed;
     fl__agreement_merge(&fields->agreement, &content->progress.agreement);
     count_crash(crashes);
     options->crash_record = &crashes->record;
@@ -80,6 +85,7 @@ void fl__replica_crash_file_open(struct fl__crash_file *crashes, int file)
         crashes->found = (struct fl__callback_crashes){0}; /* A new build may have fixed the crash. */
     memcpy(&content->record, &crashes->record, sizeof content->record);
     content->progress = (struct fl__applier_progress){fields->reached, fields->agreement};
+    content->passed = fields->passed;
     if (!crashes->is_open) {
         content->callbacks =
             (struct fl__callback_crashes){.crashed = crashes->found.crashed, .count = crashes->found.count};
@@ -112,6 +118,8 @@ void fl__replica_crash_file_note_applied(struct fl__crash_file *crashes, fl_inde
         return;
     struct fl__applier_progress *progress = &content_of(crashes)->progress;
     progress->applied = index > progress->applied ? index : progress->applied;
+    if (index > content_of(crashes)->passed)
+        content_of(crashes)->passed = index;
     fl__agreement_merge(&progress->agreement, agreement);
 }
 

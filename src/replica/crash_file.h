@@ -5,8 +5,9 @@
  * knows which entries may have been acknowledged. It follows the record as 8 bytes in the machine's order,
  * and after it comes the struct fl__agreement.
  *
- * Last come the callbacks other than apply() that the applier and the saver are in. A process that ends in
+ * Then come the callbacks other than apply() that the applier and the saver are in. A process that ends in
  * one of these is not counted against an entry. Frequent callbacks are noted only during the replay.
+ * The last field is the highest entry that this build has applied.
  *
  * All writes go to a crash store (io/crash_store.h), so none waits for a hung disk. */
 #ifndef FL_REPLICA_CRASH_FILE_H

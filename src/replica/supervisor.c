@@ -5,15 +5,14 @@
 #include "host/node/host.h"
 #include "host/node/level.h"
 #include "host/replication/batch.h"
+#include "host/replication/crashes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define RETRY_PAUSE_US 5000000u
-#define REPLAY_SHARE 10 /* A pause is also so many times as long as the last attempt. */
-#define SUSPENSION_US ((fl_time_us)10000000)
-#define SUSPENSION_DOUBLINGS_MAX 6
+#define REPLAY_SHARE 10       /* A pause is also so many times as long as the last attempt. */
 #define DISTRUST_US 60000000u /* See D5 in direct.h. */
 #define ENGINE_HANG_US 1000000u
 
@@ -101,15 +100,21 @@ bool fl__supervisor_refuses(struct fl__dispatcher *dispatcher, enum fl__callback
     return true;
 }
 
-/* Saving and loading come again in each process, so a pause ends the loop of crashes. */
+/* Saving and loading come again in each process, so a pause ends the loop of crashes. The last attempt
+ * before a pause is delayed (C1 in crashes.c). Loading has one more attempt, so that one kill delays no start. */
 void fl__supervisor_note_crashes(struct fl__dispatcher *dispatcher, enum fl__callback callback,
                                  uint32_t count)
 {
     fl__say(&dispatcher->log, FL_LOG_WARN, "its previous process ended in %s", fl__callback_name(callback));
-    if (count < 2 || callback < FL__CALLBACK_LOAD)
+    const uint32_t deaths = callback == FL__CALLBACK_LOAD ? count - 1 : count;
+    if (deaths == 0 || callback < FL__CALLBACK_LOAD)
         return;
-    const fl_time_us pause_us =
-        SUSPENSION_US << (count - 2 < SUSPENSION_DOUBLINGS_MAX ? count - 2 : SUSPENSION_DOUBLINGS_MAX);
+    if (deaths < FL__DEATHS_MAX) {
+        dispatcher->opened->fatal.delays_load = callback == FL__CALLBACK_LOAD;
+        dispatcher->opened->fatal.delays_trial = true;
+        return;
+    }
+    const fl_time_us pause_us = fl__crashes_pause(deaths);
     const fl_time_us until = dispatcher->driver->now(dispatcher->driver) + pause_us;
     fl__say(&dispatcher->log, FL_LOG_ERROR,
             "does not call %s for %" PRIu64 " s, because %" PRIu32
@@ -178,6 +183,7 @@ static void watch_actor(struct fl__dispatcher *dispatcher, enum fl__actor actor)
 
 void fl__supervisor_watch(struct fl__dispatcher *dispatcher)
 {
+    fl__crashes_note_age(dispatcher->node);
     watch_actor(dispatcher, FL__APPLIER);
     watch_actor(dispatcher, FL__SAVER);
     fl__supervisor_report(dispatcher);

@@ -52,6 +52,8 @@ struct fl__crashes {
     fl_index alone_until;         /* A process has died in a batch that ended with this entry. */
     struct fl__agreement agreement;
     uint64_t is_stale; /* The owner has lost the last changes of this record, so `reached` may be too low. */
+    fl_index passed;   /* The highest entry that this `program` has applied. */
+    uint64_t age_s;    /* How long a replica's process has run, rounded up. 0: the node is no replica. */
 };
 
 struct fl__fatal {
@@ -62,6 +64,12 @@ struct fl__fatal {
     bool must_reload; /* The state must be rebuilt from a snapshot and the log. */
     bool is_in_doubt; /* The state may contain an entry whose skip is not committed here yet. */
     fl_index checked; /* The state agrees with all skips that were decided up to here. */
+    /* For C1 and C2 in crashes.c. */
+    fl_time_us opened_at, outlived_at;
+    bool delays_load, delays_trial; /* Earlier processes have ended while loading, or while saving. */
+    bool has_logged_delay;
+    fl_time_us retry_at; /* The halt ends by itself then. 0: it does not. */
+    fl_index retried;    /* This process applies that entry despite its count. */
     /* For skip.c: the node fetches another member's snapshot of this entry or a later one; 0: it does not. */
     fl_index copies_from;
     uint32_t attempts;

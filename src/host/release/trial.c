@@ -3,6 +3,7 @@
 
 #include "host/node/snapshot_files.h"
 #include "host/release/reports.h"
+#include "host/replication/crashes.h"
 #include "host/replication/fatal.h"
 #include "host/snapshot/load.h"
 #include "host/snapshot/save.h"
@@ -173,6 +174,8 @@ static void judge_reference(struct fl_node *node, struct fl__trial *trial)
 
 static void take_step(struct fl_node *node, struct fl__trial *trial)
 {
+    if (node->fatal.delays_trial && fl__crashes_maybe_delay(node))
+        return;
     if (!trial->is_sampling) {
         trial->sample = (struct fl__trial_sample){0};
         trial->is_sampling = fl__save_for_trial(node);
@@ -224,7 +227,8 @@ void fl__trial_look(struct fl_node *node)
     } else if (trial->step == FL__TRIAL_LOADS && node->release.loaded != goal) {
         handle_failed_load(node, trial, goal);
     } else if (node->fatal.halt.index != 0) {
-        fl__trial_fail(node, node->fatal.halt.index, false, node->applier.stuck);
+        if (node->fatal.retry_at == 0 || !is_new_build(node)) /* A halt that ends by itself is no verdict. */
+            fl__trial_fail(node, node->fatal.halt.index, false, node->applier.stuck);
     } else if (hole != 0 && hole <= newest.index && node->applier.applied < newest.index &&
                trial->from.index != newest.index) {
         trial->from = newest;

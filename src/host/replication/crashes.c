@@ -2,7 +2,13 @@
  *
  * The record is memory that outlives the process (options.crash_record). While the machine works on an entry,
  * the record has a mark with its index. A start that finds a mark counts one death, so no signal handler is
- * needed, and SIGKILL counts too. An entry's count ends when the entry is applied. */
+ * needed, and SIGKILL counts too. An entry's count ends when the entry is applied.
+ *
+ * A mark does not show why the process ended. Two rules protect an entry from other causes (decision 135):
+ *
+ *   C1  A replica repeats suspected work only when its process has outlived the earlier ones. A program that
+ *       ends for a reason of its own does so during that delay, and leaves no mark.
+ *   C2  A node that stops at an entry which the same build has applied before tries it again after a pause. */
 #include "host/replication/crashes.h"
 
 #include "host/node/host.h"
@@ -10,6 +16,10 @@
 #include <string.h>
 
 #define FORMAT UINT64_C(0x3130534852434c46) /* "FLCRHS01" */
+#define SECOND_US UINT64_C(1000000)
+#define AGE_MAX_S 60
+#define PAUSE_US (10 * SECOND_US)
+#define PAUSE_DOUBLINGS_MAX 6
 
 _Static_assert(sizeof(struct fl__crashes) <= sizeof(struct fl_crash_record), "the record has room");
 
@@ -62,9 +72,50 @@ void fl__crashes_pass(struct fl__crashes *crashes, fl_index index)
 {
     if (index > crashes->reached)
         crashes->reached = index;
+    if (index > crashes->passed)
+        crashes->passed = index;
     for (uint64_t k = crashes->suspect_count; k > 0; k--)
         if ((crashes->suspects[k - 1].mark & ~FL__MARK_SKIPPED) <= index)
             forget(crashes, k - 1);
+}
+
+fl_time_us fl__crashes_pause(uint64_t deaths)
+{
+    const uint64_t doublings = deaths - FL__DEATHS_MAX;
+    return PAUSE_US << (doublings < PAUSE_DOUBLINGS_MAX ? doublings : PAUSE_DOUBLINGS_MAX);
+}
+
+void fl__crashes_note_age(struct fl_node *node)
+{
+    const uint64_t age_s = (node->now + SECOND_US - node->fatal.opened_at) / SECOND_US;
+    if (age_s > node->fatal.crashes->age_s)
+        node->fatal.crashes->age_s = age_s < AGE_MAX_S ? age_s : AGE_MAX_S;
+}
+
+bool fl__crashes_maybe_delay(struct fl_node *node)
+{
+    struct fl__fatal *fatal = &node->fatal;
+    if (node->now >= fatal->outlived_at)
+        return false;
+    if (!fatal->has_logged_delay)
+        fl__say(
+            &node->log, FL_LOG_WARN,
+            "waits %llu ms before the work in which an earlier process ended, to see whether this process "
+            "ends without that work",
+            (unsigned long long)((fatal->outlived_at - node->now) / 1000));
+    fatal->has_logged_delay = true;
+    return true;
+}
+
+/* The record keeps the highest age for as long as an entry is suspected. */
+static void plan_delay(struct fl_node *node, struct fl__crashes *crashes)
+{
+    const uint64_t age_s = crashes->age_s < AGE_MAX_S ? crashes->age_s : AGE_MAX_S;
+    node->fatal.opened_at = node->io->vtable->now(node->io);
+    if (age_s > 0)
+        node->fatal.outlived_at = node->fatal.opened_at + (age_s + age_s / 4 + 1) * SECOND_US;
+    if (crashes->suspect_count == 0)
+        crashes->age_s = node->options.build ? 1 : 0;
 }
 
 void fl__crashes_open(struct fl_node *node)
@@ -84,7 +135,7 @@ void fl__crashes_open(struct fl_node *node)
     crashes->mark = 0;
     if (crashes->program != node->options.program_id) { /* A new build may have fixed the crash. */
         crashes->program = node->options.program_id;
-        crashes->suspect_count = crashes->avoids_prefetch = crashes->alone_until = 0;
+        crashes->suspect_count = crashes->avoids_prefetch = crashes->alone_until = crashes->passed = 0;
         crashes->agreement.accepted = 0; /* The operator has accepted the results of the last build. */
     } else if (mark == FL__MARK_PREFETCH) {
         /* A prefetch covers many entries at once. Without it, the next crash identifies one entry. */
@@ -96,4 +147,5 @@ void fl__crashes_open(struct fl_node *node)
         fl__say(&node->log, FL_LOG_WARN, "its previous process ended while applying entry %llu",
                 (unsigned long long)(mark & ~FL__MARK_SKIPPED));
     }
+    plan_delay(node, crashes);
 }

@@ -77,6 +77,7 @@ static void end_halt(struct fl_node *node)
         node->applier.stuck[0] = '\0';
     node->fatal.halt = (struct fl__halt){0};
     node->fatal.copies_from = 0;
+    node->fatal.retry_at = 0;
     node->machine_report.has_stopped = false;
     fl__node_wake(node);
 }
@@ -90,6 +91,7 @@ void fl__fatal_reload(struct fl_node *node)
 
 void fl__fatal_go_on(struct fl_node *node)
 {
+    node->fatal.outlived_at = 0;
     if (node->fatal.is_ruined)
         fl__fatal_reload(node);
     else
@@ -103,15 +105,32 @@ void fl__fatal_loaded(struct fl_node *node)
     end_halt(node);
 }
 
+/* C2 in crashes.c. */
+static void plan_retry(struct fl_node *node, uint64_t deaths)
+{
+    const fl_time_us pause_us = fl__crashes_pause(deaths);
+    node->fatal.retry_at = node->now + pause_us;
+    fl__say(&node->log, FL_LOG_WARN,
+            "will try entry %" PRIu64 " again in %" PRIu64 " s, because this build has applied it before",
+            node->fatal.halt.index, pause_us / 1000000);
+}
+
 enum fl__entry_admission fl__fatal_admit(struct fl_node *node, const struct fl__entry *entry)
 {
     const struct fl__skip *skip = fl__roster_skip_of(&node->roster, entry->index);
     if (skip && skip->decided > node->applier.commit) /* F1 */
         return FL__ADMIT_NOT;
-    if (fl__crashes_count(node->fatal.crashes, entry->index + (skip ? FL__MARK_SKIPPED : 0)) < FL__DEATHS_MAX)
+    const uint64_t deaths =
+        fl__crashes_count(node->fatal.crashes, entry->index + (skip ? FL__MARK_SKIPPED : 0));
+    if (deaths < FL__DEATHS_MAX || entry->index == node->fatal.retried) {
+        if (deaths > 0 && fl__crashes_maybe_delay(node))
+            return FL__ADMIT_NOT;
         return skip ? FL__ADMIT_SKIP : FL__ADMIT_APPLY;
+    }
     fl__fatal_halt(node, entry, skip != NULL,
                    "the process has twice crashed or run out of memory in this entry");
+    if (entry->index <= node->fatal.crashes->passed)
+        plan_retry(node, deaths);
     return FL__ADMIT_NOT;
 }
 
@@ -210,6 +229,10 @@ void fl__fatal_look(struct fl_node *node)
 {
     struct fl__fatal *fatal = &node->fatal;
     const struct fl__peer_state *told = &node->transport.state;
+    if (fatal->retry_at != 0 && node->now >= fatal->retry_at && fatal->copies_from == 0) {
+        fatal->retried = fatal->halt.index;
+        fl__fatal_go_on(node);
+    }
     fatal->is_in_doubt = lacks_skip(node);
     /* A held entry does not count as applied yet, so the state is checked only after it. */
     if (!node->snapshots.must_load && node->applier.applying == FL__APPLYING_NOTHING)

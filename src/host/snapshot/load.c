@@ -14,6 +14,7 @@
 #include "host/node/host.h"
 #include "host/node/snapshot_files.h"
 #include "host/replication/apply.h"
+#include "host/replication/crashes.h"
 #include "host/replication/fatal.h"
 #include "host/replication/forward.h"
 #include "host/snapshot/compare.h"
@@ -544,7 +545,8 @@ void fl__load_look(struct fl_node *node)
         choose(node);
         return;
     }
-    if (loading->step == IDLE && node->release.holds_load) {
+    if (loading->step == IDLE &&
+        (node->release.holds_load || (node->fatal.delays_load && fl__crashes_maybe_delay(node)))) {
         loading->is_waiting = node->snapshots.must_load = node->snapshots.must_load || !loading->is_known;
         return;
     }

@@ -4,6 +4,7 @@
 #include "core/core.h"
 #include "host/node/host.h"
 #include "host/release/release.h"
+#include "host/replication/crashes.h"
 #include "sim/common/history.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -71,6 +72,43 @@ static uint64_t hash_checkpoint(struct fl__disk *disk, size_t *size)
     return bytes && *size > 0 ? fl__history_hash(bytes, *size) : 0;
 }
 
+static void draw_restart_loop(const struct fl__replica_state *state)
+{
+    const struct fl_sim_life *life = state->history->life;
+    struct fl__chance *chance = &state->history->releases.chance;
+    struct fl__deployment *host = host_of(state);
+    const struct fl__crashes *crashes = (const struct fl__crashes *)&host->record;
+    const fl_index reached = crashes->reached;
+    const bool has_loops = life->plan.seed % 11 / 2 == 4; /* Two runs in eleven. */
+    if (!has_loops || life->plan.is_calm || life->plan.weights[FL_SIM_CRASH] == 0 || reached == 0 ||
+        host->ends_left > 0 || !fl__chance_is(chance, 500))
+        return;
+    host->ends_left = (uint32_t)fl__chance_from(chance, 3, 8);
+    host->ends_at = fl__chance_from(chance, 1, reached + 10);
+}
+
+/* No entry of these runs ends a process. */
+static void run_restart_loop(struct fl__replica_state *state)
+{
+    struct fl__life_node *member = state->member;
+    struct fl__deployment *host = host_of(state);
+    const struct fl_node *node = member->node;
+    const struct fl__fatal *fatal = &node->fatal;
+    if (fl__crashes_count(fatal->crashes, fatal->halt.index) >= FL__DEATHS_MAX)
+        fl__replica_state_fail(state, "innocent", "a member stops at an entry that has ended no process");
+    if (member->life->fault_at == FL__NEVER || node->now > fatal->opened_at + FL__SECOND)
+        host->ends_left = 0;
+    const bool is_due =
+        fatal->crashes->mark != 0 && node->applier.applied + node->applier.handed >= host->ends_at;
+    if (host->ends_left == 0 || fl__memory_is_crashed(member->io) || !(is_due || fatal->has_logged_delay))
+        return;
+    host->ends_left--;
+    host->end_mark = fatal->crashes->mark;
+    fl__life_tell(member, "crashed", false, "its program EXITS");
+    member->is_killed = true;
+    fl__memory_crash(member->io);
+}
+
 void fl__releases_start(struct fl__replica_state *state)
 {
     struct fl__replica_releases *releases = &state->history->releases;
@@ -79,6 +117,8 @@ void fl__releases_start(struct fl__replica_state *state)
     size_t size;
     host->stop_by = 0;
     host->has_stood_by = false;
+    host->end_mark = 0;
+    draw_restart_loop(state);
     state->build = host->build;
     state->program.was_wrong = !releases->is_named && !host->build->is_compatible; /* In its replay. */
     const uint64_t how = fl__chance_below(&releases->chance, 12);
@@ -172,6 +212,7 @@ void fl__releases_check(struct fl__replica_state *state)
     const char *verdict = state->member->node->machine_report.verdict;
     const bool is_changed = strcmp(verdict, "changed") == 0;
     const bool is_current = release->record.opened == releases->opened;
+    run_restart_loop(state);
     if (host->dispatcher->outbox.session != 0 && host->dispatcher->batch_count == 0)
         state->member->node->fatal.crashes->is_stale = false; /* As in replica/threads.c. */
     if (host->opened != release->record.opened && strcmp(verdict, "passed") == 0)
@@ -220,7 +261,7 @@ void fl__releases_note_applied(const struct fl__replica_state *state, fl_index i
 void fl__releases_stop(const struct fl__replica_state *state)
 {
     struct fl__crashes *crashes = (struct fl__crashes *)&host_of(state)->record;
-    crashes->mark = 0;
+    crashes->mark = host_of(state)->end_mark;
     if (state->member->is_killed)
         return;
     crashes->is_stale = true;

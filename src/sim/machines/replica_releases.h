@@ -5,6 +5,7 @@
  * replica_prices.h has the rule `rewrite`. These are the others:
  *
  *   verdict   No build stands by or counts as changed while it is compatible with all that may have served.
+ *   innocent  A program that ends soon after each start makes no member stop at an entry.
  *   operator  In a calm run, each restarted member passes the probe. No cut needs the operator there, unless
  *             all old members were killed, or changed logic has run writes unnoticed.
  *   release   After the faults, the last rollout ends, and all members with a sound disk serve. The operator
@@ -39,7 +40,11 @@ struct fl__deployment {
     bool was_judged;    /* The configuration on its disk lists that build. */
     bool lacked_names;  /* That configuration lists no build, so any build replays below the level. */
     bool has_stood_by;
-    fl_index opened; /* The entry that has begun the release on its disk. */
+    fl_index opened;    /* The entry that has begun the release on its disk. */
+    uint32_t ends_left; /* So many processes end soon after their start, */
+    fl_index ends_at;   /* when they have reached this entry. */
+    uint64_t
+        end_mark; /* The crash mark at such an end. Closing a node clears it, which a real end does not. */
 };
 
 struct fl__replica_releases {

@@ -269,6 +269,25 @@ TEST(test_another_program_tries_again_by_itself)
     nodes_end(&nodes);
 }
 
+TEST(test_a_node_tries_an_entry_again_only_if_its_build_has_applied_it)
+{
+    for (uint32_t is_new_build = 0; is_new_build < 2; is_new_build++) {
+        begin(1, 27);
+        world.immune = ALL;
+        const fl_index index = poison(0);
+        world.immune = 0;
+        nodes.options.program_id += is_new_build;
+        restart(0);
+        run(60 * NODES_SECOND); /* The pauses are 10, 20 and 40 seconds. */
+        assert_int_equal(world.deaths[0], is_new_build ? 2 : 4);
+        world.immune = ALL;
+        run(60 * NODES_SECOND);
+        assert_int_equal(nodes_status(&nodes, 0).fatal, is_new_build ? index : 0);
+        assert_int_equal(count_fatal(0), !is_new_build);
+        nodes_release(&nodes);
+    }
+}
+
 static struct fl_crash_record in_prefetch;
 static uint32_t prefetches;
 

@@ -10,13 +10,13 @@
 #include "support/tsan_close.h"
 
 #include <dlfcn.h>
+#include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -500,10 +500,15 @@ TEST(test_a_member_serves_again_when_its_files_return)
 
 /* ------------------------------------------------------------------------------------------------- builds */
 
-static uint64_t find_id_with_library_of(time_t date)
+/* Each copy has another date. */
+static uint64_t find_id_with_library(const char *bytes, size_t size)
 {
-    assert_int_equal(
-        utimensat(AT_FDCWD, "library.so", (struct timespec[]){{.tv_sec = date}, {.tv_sec = date}}, 0), 0);
+    static time_t date;
+    const int file = open("library.so", O_WRONLY | O_CREAT, 0700);
+    assert_int_equal(write(file, bytes, size), size);
+    date += 1000;
+    assert_int_equal(futimens(file, (struct timespec[]){{.tv_sec = date}, {.tv_sec = date}}), 0);
+    close(file);
     void *library = dlopen("./library.so", RTLD_NOW);
     assert_non_null(library);
     start(0, ONE);
@@ -519,16 +524,25 @@ static void replace_a_library(void)
         printf("skipped: there is no shared library to copy\n");
         return;
     }
-    const int from = open(found.dli_fname, O_RDONLY), to = open("library.so", O_WRONLY | O_CREAT, 0700);
-    assert_true(sendfile(to, from, NULL, 1 << 30) > 0);
-    close(from), close(to);
-    const uint64_t first = find_id_with_library_of(1000), second = find_id_with_library_of(2000);
-    assert_int_not_equal(first, second);
-    assert_int_equal(find_id_with_library_of(2000), second);
-    assert_int_not_equal(find_id_with_library_of(3000), second);
+    static char bytes[1 << 20];
+    const int file = open(found.dli_fname, O_RDONLY);
+    const size_t size = (size_t)read(file, bytes, sizeof bytes);
+    close(file);
+    assert_true(size < sizeof bytes);
+    char note[8] = "....GNU"; /* The type and the name, which the build id follows. */
+    memcpy(note, &(uint32_t){NT_GNU_BUILD_ID}, 4);
+    char *type = memmem(bytes, size, note, sizeof note);
+    assert_non_null(type);
+    for (int round = 0; round < 2; round++) {
+        const uint64_t first = find_id_with_library(bytes, size);
+        assert_int_equal(find_id_with_library(bytes, size), first);
+        type[sizeof note] ^= 1;
+        assert_int_not_equal(find_id_with_library(bytes, size), first);
+        memset(type, 0, 4); /* In the second round, the library has no build id. */
+    }
 }
 
-TEST(test_another_shared_library_is_another_build)
+TEST(test_another_shared_library_is_another_build_and_a_copy_is_not)
 {
     run_story(replace_a_library);
 }

@@ -115,6 +115,7 @@ static void begin(void)
                                          &(struct fl_error_report){0}),
                      FL_OK);
     world.dispatcher.node = world.dispatcher.opened = &world.node;
+    world.node.fatal.crashes = &world.node.fatal.own;
     world.dispatcher.self = SELF;
     world.dispatcher.outbox.node_error = FL_OK;
     world.snapshots = fl__transfer_functions(&world.dispatcher);

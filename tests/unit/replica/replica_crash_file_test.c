@@ -90,6 +90,20 @@ TEST(test_a_replay_does_not_lower_the_last_applied_entry)
     end();
 }
 
+TEST(test_what_a_build_has_applied_is_kept_until_the_node_resets_it)
+{
+    begin();
+    fl__replica_crash_file_end_replay(&crashes);
+    fl__replica_crash_file_note_applied(&crashes, 9, &(struct fl__agreement){0});
+    restart();
+    assert_int_equal(record()->passed, 9);
+    record()->passed = 0;
+    fl__replica_crash_file_open(&crashes, -1);
+    restart();
+    assert_true(record()->passed == 0 && record()->reached == 9);
+    end();
+}
+
 TEST(test_a_daemon_without_standard_input_reads_the_file_too)
 {
     begin();
