@@ -23,6 +23,7 @@ from ._waiting import NO_LIMIT_US, TICKET_SIZE, OpenRead
 CHECKED_READS_MAX = 20
 CHECKED_SIZE_MAX = 64 << 10  # Bytes.
 EMPTY_STATE_LEVEL = 2**32 - 1  # See fl_output_level().
+INVALID_DEADLINE = 2**64 - 2  # See src/replica/timer.h.
 LARGE_SIZE = 1 << 20  # Bytes of a snapshot.
 OWN_FROZEN_MAX = 1000  # Objects that the interpreter freezes by itself. With more, the program has called gc.freeze().
 Pack = list[tuple[bytes, int]]  # Each command, and its seed.
@@ -65,6 +66,7 @@ class Machine:
         self.thread = 0  # That runs the methods.
         self.checksum = 0  # Of the state that was saved last.
         self._has_applied = False  # Until then, no snapshot can lose anything.
+        self._is_deadline_invalid = False
         self._size = 0  # Of the state, when it was last saved or loaded.
         self._checked_reads = collections.Counter[str]()
         self.first_state: FirstState | None = None
@@ -235,11 +237,18 @@ class Machine:
         return min(time_us + 1 if time_us / 1e6 < seconds else time_us, NO_LIMIT_US)
 
     def next_timer(self) -> int:
-        """This callback cannot fail. After an exception the timer is due, and timer() meets the exception again."""
+        """Equal states fail alike, so an exception only suspends timers. But memory runs out on one member, which
+        must not miss a timer: that is due then, and timer() asks for the deadline again."""
         try:
-            return self._deadline_us()
-        except BaseException:
+            time_us = self._deadline_us()
+        except MemoryError:
             return 0
+        except BaseException:
+            time_us = INVALID_DEADLINE
+            if not self._is_deadline_invalid:
+                self._log.warning("has an invalid deadline after entry %d", self.state.index, exc_info=True)
+        self._is_deadline_invalid = time_us == INVALID_DEADLINE
+        return time_us
 
     def timer(self, entry: Entry, seed: int) -> bool:
         """No caller gets a timer's exception, so the members cannot compare it. It stops this member at the entry."""

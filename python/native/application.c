@@ -117,31 +117,34 @@ static int64_t now_us(void)
     return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
-/* The replica sees progress, and can stop, only between slices. So these grow only while they are quick. */
-static void run_pack(PyObject *machine, struct fl_pack *pack, const char *method)
+/* The replica sees progress, and can stop, only between slices. So these grow only while they are quick.
+ * After a slow slice of queries, the replica delivers their results, and passes the rest again. */
+static void run_pack(PyObject *machine, struct fl_pack *pack, bool is_read)
 {
     take_gil();
     fl_pack_summarize(pack, ""); /* Members compare which calls have raised what, and no values. */
     int64_t began_us = now_us();
-    for (Py_ssize_t count = 2; run_slice(machine, pack, method, count);) {
+    for (Py_ssize_t count = 2; run_slice(machine, pack, is_read ? "query" : "apply", count);) {
         const int64_t ended_us = now_us();
         count = ended_us - began_us < SLICE_US ? 8 * count : 1;
         began_us = ended_us;
+        if (is_read && count == 1)
+            break;
     }
     release_gil();
 }
 
 static void apply_pack(void *machine, struct fl_pack *pack)
 {
-    run_pack(machine, pack, "apply");
+    run_pack(machine, pack, false);
 }
 
 static void query_pack(void *machine, struct fl_pack *pack)
 {
-    run_pack(machine, pack, "query");
+    run_pack(machine, pack, true);
 }
 
-/* After an error the timer is due, as in Machine.next_timer(). */
+/* After an error the timer is due, as after a MemoryError in Machine.next_timer(). */
 static uint64_t next_timer(void *machine)
 {
     take_gil();

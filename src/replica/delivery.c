@@ -23,6 +23,29 @@ void fl__delivery_end_calls(struct fl__dispatcher *dispatcher, struct fl__pack *
     fl__outbox_release(&dispatcher->outbox, pack);
 }
 
+void fl__delivery_end_reads(struct fl__dispatcher *dispatcher, struct fl__open_call *calls, size_t count,
+                            const struct fl__buffer *results, int error)
+{
+    struct fl__cursor cursor = fl__cursor_of(results->data, results->size);
+    for (struct fl__open_call *call = calls; call < calls + count; call++) {
+        if (!call->done) /* Its query was canceled. */
+            continue;
+        const struct fl_io_buffer result = fl__result_next(&cursor);
+        if (result.size == FL__RESULT_NOT_YET)
+            continue;
+        if (!dispatcher->is_in_done)
+            set_in_done(dispatcher, true);
+        fl__activity_step(&dispatcher->activities[FL__APPLIER]);
+        call->done(call->context,
+                   error != FL_OK ? error
+                   : result.data  ? FL_OK
+                                  : FL_ENORESULT,
+                   result.data, result.size);
+        call->done = NULL;
+    }
+    dispatcher->is_in_done = false;
+}
+
 void fl__delivery_unlock(struct fl__dispatcher *dispatcher, bool wakes_engine)
 {
     const struct fl__pack *read = dispatcher->outbox.reads.last;

@@ -6,6 +6,10 @@
 
 /* Without the lock. The table of sessions has changed: ends the calls that it has applied. */
 void fl__delivery_end_applied(struct fl__dispatcher *dispatcher);
+/* Without the lock. Ends those of these reads that have their outcome in `results`, or all with an error.
+ * The caller tells the supervisor which callback comes next. */
+void fl__delivery_end_reads(struct fl__dispatcher *dispatcher, struct fl__open_call *calls, size_t count,
+                            const struct fl__buffer *results, int error);
 
 /* The others need the lock. */
 

@@ -66,7 +66,7 @@ int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driv
                                              .node_error = FL_EUNAVAILABLE,
                                              .version = application->version};
     dispatcher->status.change = 1;
-    dispatcher->timer.due_us = UINT64_MAX;
+    dispatcher->timer.due.time_us = UINT64_MAX;
     if (missing)
         return fl__report(report, FL_EINVAL, "struct fl_application has no %s", missing);
     if (!application->take_view != !application->release_view)
@@ -98,6 +98,8 @@ void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl
     if (code)
         (void)snprintf(build->label + size, sizeof build->label - (size_t)size, "%s%08x", name ? " " : "",
                        (unsigned)code);
+    dispatcher->timer.build =
+        code ? build->id : build->id + node->program_id + dispatcher->application.version;
     dispatcher->trial = options->trial;
     node->build = build;
 }
@@ -147,8 +149,7 @@ static void post_difference(struct fl__dispatcher *dispatcher)
 {
     struct fl__difference *difference = &dispatcher->sessions.check.difference;
     fl__dispatcher_lock(dispatcher);
-    if (dispatcher->difference.index == 0)
-        dispatcher->difference = *difference;
+    fl__difference_add(&dispatcher->difference, difference);
     dispatcher->queries.is_visible &= !dispatcher->application.stops_if_results_differ;
     fl__dispatcher_unlock(dispatcher);
     difference->index = 0;
@@ -166,8 +167,8 @@ static void apply_entry(struct fl__dispatcher *dispatcher, struct fl__batch_task
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_APPLY);
     fl__sessions_apply(sessions, &dispatcher->application, &task->batch->entries[place], bytes, self);
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NONE);
-    if (task->has_timers)
-        fl__timer_apply(dispatcher, &task->batch->entries[place]);
+    if (task->has_timers || sessions->skipped_timer.is_set || !task->batch->entries[place].data)
+        fl__timer_apply(dispatcher, &task->batch->entries[place], bytes);
     if (sessions->check.difference.index != 0 && !sessions->check.difference.must_stop)
         post_difference(dispatcher);
 }
@@ -208,11 +209,11 @@ static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
         fl__sessions_retain(sessions, members, member_count);
         fl__delivery_end_applied(dispatcher);
     }
-    const uint64_t due_us = fl__timer_find_due(dispatcher);
+    const struct fl__timer_due due = fl__timer_find_due(dispatcher);
     const fl_time_us ended_at = fl__dispatcher_now(dispatcher);
     dispatcher->queries.has_changed |= task->last_write != 0 || sessions->lowest_version != lowest_version;
     fl__dispatcher_lock(dispatcher);
-    dispatcher->timer.due_us = due_us;
+    dispatcher->timer.due = due;
     if (place > 0)
         fl__queries_note_applied(dispatcher, batch->entries[place - 1].index,
                                  batch->entries[place - 1].time_us);
@@ -599,11 +600,11 @@ fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher)
     }
     const bool polls = is_stalled(dispatcher) || fl__outbox_owes_record(&dispatcher->outbox);
     const bool listens = now < dispatcher->queries.listen_until;
-    const uint64_t due_us = dispatcher->timer.due_us;
+    const struct fl__timer_due due = dispatcher->timer.due;
     fl__dispatcher_unlock(dispatcher);
     if (listens)
         fl_node_listen(dispatcher->node, true);
-    const fl_time_us idle_us = fl__timer_turn(dispatcher, due_us);
+    const fl_time_us idle_us = fl__timer_turn(dispatcher, &due);
     return polls && idle_us > STALL_US ? STALL_US : idle_us;
 }
 

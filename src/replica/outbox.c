@@ -18,12 +18,6 @@ static struct fl__pack_queue *queue_of(struct fl__outbox *outbox, enum fl__call_
                                     : &outbox->waiting;
 }
 
-static struct fl__open_call *calls_of(const struct fl__pack *pack, size_t *count)
-{
-    *count = pack->calls.size / sizeof(struct fl__open_call);
-    return (struct fl__open_call *)(void *)pack->calls.data;
-}
-
 static void free_pack(struct fl__pack *pack)
 {
     fl__buffer_release(&pack->bytes);
@@ -138,17 +132,19 @@ static bool lower_deadline_for_waiting(struct fl__outbox *outbox)
 }
 
 /* The copies fill whole packs, so that many waiting reads cost few calls of query_pack(). */
-void fl__outbox_keep_waiting(struct fl__outbox *outbox, struct fl__pack *pack, const struct fl__buffer *bytes)
+bool fl__outbox_keep_waiting(struct fl__outbox *outbox, struct fl__pack *pack)
 {
-    struct fl__cursor results = fl__cursor_of(bytes->data, bytes->size);
+    bool has_all = true;
     const uint8_t *at = pack->bytes.data + FL__PACK_HEAD_SIZE, *end = pack->bytes.data + pack->bytes.size;
     struct fl__pack_command query;
     size_t count;
-    for (struct fl__open_call *call = calls_of(pack, &count); fl__pack_next(&at, end, &query); call++)
-        if (!query.is_canceled && fl__result_next(&results).size == FL__RESULT_NOT_YET &&
-            add(outbox, FL__WAITING_CALL, query.data, query.size, *call) == FL_OK)
+    for (struct fl__open_call *call = fl__pack_calls(pack, &count); fl__pack_next(&at, end, &query); call++)
+        if (call->done && add(outbox, FL__WAITING_CALL, query.data, query.size, *call) != FL_OK)
+            has_all = false;
+        else
             call->done = NULL;
     (void)lower_deadline_for_waiting(outbox);
+    return has_all;
 }
 
 bool fl__outbox_limit_waiting(struct fl__outbox *outbox, fl_time_us until)
@@ -397,7 +393,7 @@ void fl__pack_deliver(const struct fl__pack *pack, const struct fl__buffer *byte
 {
     struct fl__cursor results = fl__cursor_of(bytes->data, bytes->size);
     size_t count;
-    const struct fl__open_call *calls = calls_of(pack, &count);
+    const struct fl__open_call *calls = fl__pack_calls(pack, &count);
     for (const struct fl__open_call *call = calls; call < calls + count; call++) {
         if (fl__pack_is_canceled(pack->bytes.data + call->offset))
             continue;
@@ -431,7 +427,7 @@ static uint32_t expire_pack(struct fl__outbox *outbox, struct fl__pack *pack, fl
     const int outcome = outcome_at_deadline(outbox, pack);
     uint32_t ended = 0;
     size_t count;
-    struct fl__open_call *calls = calls_of(pack, &count);
+    struct fl__open_call *calls = fl__pack_calls(pack, &count);
     pack->deadline = UINT64_MAX;
     for (struct fl__open_call *call = calls; call < calls + count; call++) {
         const bool is_due = call->deadline <= now || pack->end_cause != FL_OK;

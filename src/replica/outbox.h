@@ -51,6 +51,12 @@ struct fl__pack {
     bool is_released;
 };
 
+static inline struct fl__open_call *fl__pack_calls(const struct fl__pack *pack, size_t *count)
+{
+    *count = pack->calls.size / sizeof(struct fl__open_call);
+    return (struct fl__open_call *)(void *)pack->calls.data;
+}
+
 struct fl__pack_queue {
     struct fl__pack *first, *last;
     uint32_t sent_count;
@@ -118,9 +124,8 @@ struct fl__pack *fl__outbox_take_applied(struct fl__outbox *outbox, const struct
                                          fl_id self);
 /* Takes all local or all waiting packs, and returns the first. */
 struct fl__pack *fl__outbox_take_all(struct fl__outbox *outbox, enum fl__call_kind kind);
-/* Moves the calls of a taken pack whose result is "not yet" to the waiting ones, as far as memory allows. */
-void fl__outbox_keep_waiting(struct fl__outbox *outbox, struct fl__pack *pack,
-                             const struct fl__buffer *bytes);
+/* Moves the open calls of a taken pack to the waiting ones. False: memory is short, and some are left. */
+bool fl__outbox_keep_waiting(struct fl__outbox *outbox, struct fl__pack *pack);
 /* After node_error has been set: waiting reads end by that time, unless the member serves. True: the
  * outbox' deadline has become earlier. */
 bool fl__outbox_limit_waiting(struct fl__outbox *outbox, fl_time_us until);

@@ -9,6 +9,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#define HELD_RESULTS_MAX ((size_t)256 << 10) /* Further queries wait until these bytes are delivered. */
+
 static inline const struct fl_command *next_command(struct fl_pack *pack)
 {
     const uint8_t *at = pack->rest.data, *end = at + pack->rest.size;
@@ -36,7 +38,7 @@ static inline const struct fl_command *next_command(struct fl_pack *pack)
 const struct fl_command *fl_pack_next(struct fl_pack *pack)
 {
     fl_require(pack, "`pack` must not be NULL");
-    return next_command(pack);
+    return pack->is_read && pack->results.bytes.size >= HELD_RESULTS_MAX ? NULL : next_command(pack);
 }
 
 void fl_pack_add_result(struct fl_pack *pack, const void *data, size_t size)
@@ -89,13 +91,15 @@ void fl_pack_fail(struct fl_pack *pack, const char *why)
 {
     fl_require(pack, "`pack` must not be NULL");
     (void)snprintf(pack->failure, sizeof pack->failure, "%s",
-                   why && why[0] ? why : "apply_pack() has failed");
+                   why && why[0]   ? why
+                   : pack->is_read ? "it gives no reason"
+                                   : "apply_pack() has failed");
 }
 
 void fl_apply_fail(struct fl_output *result, const char *why)
 {
     fl_require(result && result->context && !result->flush, "`result` must be that of apply() or query()");
-    fl_pack_fail(result->context, why && why[0] ? why : "apply() has failed");
+    fl_pack_fail(result->context, (why && why[0]) || is_of_query(result) ? why : "apply() has failed");
 }
 
 static void run_query(struct fl_pack *pack, const struct fl_application *application, void *state,

@@ -8,40 +8,78 @@
 
 #define LINGER_US 10000000u /* A program that has waited, or has read locally, will probably do so again. */
 #define CUT_OFF_TIMEOUTS 4  /* Waiting reads outlast an ordinary failover. */
+#define LOG_PAUSE_US 10000000u
 
 /* -------------------------------------------------------------------------------------------- the applier */
+
+static void log_failure(struct fl__dispatcher *dispatcher, const struct fl_pack *pack)
+{
+    const fl_time_us now = fl__dispatcher_now(dispatcher);
+    if (now < dispatcher->queries.log_at)
+        return;
+    dispatcher->queries.log_at = now + LOG_PAUSE_US;
+    fl__say(&dispatcher->log, FL_LOG_WARN, "ends a read with FL_ENORESULT, because its query has failed: %s",
+            pack->failure[0] ? pack->failure : "its result is missing, or does not fit in memory");
+}
+
+/* Without the lock. Ends all calls of the read, except those that wait. See Q4. */
+static void run_queries(struct fl__dispatcher *dispatcher, const struct fl__pack *read, struct fl_pack *pack)
+{
+    const struct fl_application *application = &dispatcher->application;
+    size_t count;
+    struct fl__open_call *calls = fl__pack_calls(read, &count);
+    bool is_alone = !application->query_pack;
+    for (size_t first = 0, next; first < count; first = next) {
+        next = first + 1;
+        if (!calls[first].done)
+            continue;
+        const size_t end = is_alone && next < count ? calls[next].offset : read->bytes.size;
+        pack->rest = (struct fl_io_buffer){read->bytes.data + calls[first].offset, end - calls[first].offset};
+        pack->place = first;
+        pack->failure[0] = '\0';
+        pack->results.bytes.size = 0;
+        if (pack->activity->callback != FL__CALLBACK_QUERY)
+            fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_QUERY);
+        int error = dispatcher->sessions.failure[0] ? FL_EDAMAGED : FL_OK;
+        if (error == FL_OK)
+            fl__pack_run(pack, application, application->state, true);
+        const bool has_failed = pack->results.bytes.size == 0;
+        error = has_failed && fl__activity_must_stop(pack->activity) ? FL_ESTOPPED : error;
+        next = error != FL_OK ? count : pack->place > next ? (size_t)pack->place : next;
+        if (has_failed && error == FL_OK && next > first + 1) {
+            is_alone = true;
+            next = first;
+        } else if (has_failed && error == FL_OK) {
+            log_failure(dispatcher, pack);
+        }
+        fl__delivery_end_reads(dispatcher, calls + first, next - first, &pack->results.bytes, error);
+    }
+    fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NONE);
+}
 
 /* The lock is released while the callbacks run. */
 static void run_pack(struct fl__dispatcher *dispatcher, struct fl__pack *read)
 {
-    const struct fl_application *application = &dispatcher->application;
     struct fl__queries *queries = &dispatcher->queries;
     queries->age_us = read->kind == FL__READ_CALL ? 0
                       : queries->was_current      ? fl__dispatcher_now(dispatcher) - queries->current_at
                                                   : UINT64_MAX;
-    struct fl_pack pack = {
-        .rest = {read->bytes.data + FL__PACK_HEAD_SIZE, read->bytes.size - FL__PACK_HEAD_SIZE},
-        .command = {.time_us = queries->time_us,
-                    .wall_us = queries->time_us + (uint64_t)queries->wall_offset_us,
-                    .index = dispatcher->sessions.applied,
-                    .lowest_version = dispatcher->sessions.lowest_version,
-                    .age_us = queries->age_us},
-        .results = {.size_max = FL__RESULTS_SIZE_MAX},
-        .activity = &dispatcher->activities[FL__APPLIER]};
-    int error = dispatcher->sessions.failure[0] ? FL_EDAMAGED : FL_OK;
+    struct fl_pack pack = {.command = {.time_us = queries->time_us,
+                                       .wall_us = queries->time_us + (uint64_t)queries->wall_offset_us,
+                                       .index = dispatcher->sessions.applied,
+                                       .lowest_version = dispatcher->sessions.lowest_version,
+                                       .age_us = queries->age_us},
+                           .results = {.size_max = FL__RESULTS_SIZE_MAX},
+                           .activity = &dispatcher->activities[FL__APPLIER]};
+    fl__outbox_make_room(&dispatcher->outbox, read);
     fl__dispatcher_unlock(dispatcher);
-    if (error == FL_OK) {
-        fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_QUERY);
-        fl__pack_run(&pack, application, application->state, true);
-        fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NONE);
-    }
-    if ((error != FL_OK || pack.failure[0]) && fl__activity_must_stop(pack.activity))
-        error = FL_ESTOPPED;
-    fl__dispatcher_lock(dispatcher);
-    if (pack.waiting_count > 0)
-        fl__outbox_keep_waiting(&dispatcher->outbox, read, &pack.results.bytes);
-    fl__delivery_end_calls(dispatcher, read, &pack.results.bytes, error);
+    run_queries(dispatcher, read, &pack);
     fl__buffer_release(&pack.results.bytes);
+    fl__dispatcher_lock(dispatcher);
+    if (pack.waiting_count == 0 || fl__outbox_keep_waiting(&dispatcher->outbox, read))
+        fl__outbox_release(&dispatcher->outbox, read);
+    else
+        fl__delivery_end_calls(dispatcher, read, &pack.results.bytes, FL_ENORESULT);
 }
 
 /* With the lock, which it releases. The engine starts listening in its next turn. */

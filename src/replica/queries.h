@@ -8,7 +8,9 @@
  *   Q2  Any actor may hide the state. Only the engine shows it again, because only the node knows when a
  *       rebuild has ended.
  *   Q3  The age of a state counts from a moment at which the node asked for a read that was then confirmed.
- *       A heartbeat would not do: it may be late, or come from a leader that was deposed. */
+ *       A heartbeat would not do: it may be late, or come from a leader that was deposed.
+ *   Q4  No read gets another outcome because it shares a pack. Results are delivered between the callbacks,
+ *       and queries that fail together run again one at a time. */
 #ifndef FL_REPLICA_QUERIES_H
 #define FL_REPLICA_QUERIES_H
 
@@ -18,8 +20,9 @@ struct fl__dispatcher;
 
 struct fl__queries {
     /* The applier's. */
-    bool has_changed; /* The state, since the waiting reads last ran. */
-    uint64_t age_us;  /* Of the state that the last pack of queries saw. */
+    bool has_changed;  /* The state, since the waiting reads last ran. */
+    uint64_t age_us;   /* Of the state that the last pack of queries saw. */
+    fl_time_us log_at; /* No failure of a query is logged before. */
 
     /* Under the lock. */
     bool is_visible;

@@ -39,12 +39,13 @@ void fl__result_check_compare(struct fl__result_check *check, const struct fl__p
     const bool must_stop = is_strict && has_agreed && !is_accepted;
     if (noticed > agreed)
         fl__agreement_merge(agreement, &(struct fl__agreement){.differed = own->index});
-    if (check->difference.index != 0 && (check->difference.must_stop || !must_stop))
-        return;
-    check->difference = (struct fl__difference){.index = own->index,
-                                                .noticed = noticed,
-                                                .has_agreed = has_agreed,
-                                                .is_accepted = is_accepted,
-                                                .must_stop = must_stop};
-    memcpy(check->difference.summary, own->summary, sizeof own->summary);
+    struct fl__difference found = {.index = own->index,
+                                   .noticed = noticed,
+                                   .has_agreed = has_agreed,
+                                   .is_accepted = is_accepted,
+                                   .must_stop = must_stop,
+                                   .all = {.count = 1, .last = own->index}};
+    memcpy(found.summary, own->summary, sizeof own->summary);
+    memcpy(found.all.summary, own->summary, sizeof own->summary);
+    fl__difference_add(&check->difference, &found);
 }

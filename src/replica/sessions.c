@@ -9,7 +9,9 @@
  * From level 16 on the version is 2, and the table ends with further fields:
  *
  *     1 if the lowest version is known or else 0 (1), that version (4),
- *     and for each record of each session: its entry (8), and the digest of its results (4) */
+ *     and for each record of each session: its entry (8), and the digest of its results (4)
+ *
+ * From level 17 on the version is 3 while a timer is skipped. Its deadline (8) and its build (8) follow. */
 #include "replica/sessions.h"
 
 #include "host/common/limits.h"
@@ -63,6 +65,7 @@ void fl__sessions_clear(struct fl__sessions *sessions)
     sessions->applied = 0;
     sessions->has_digests = sessions->has_lowest_version = false;
     sessions->lowest_version = 0;
+    sessions->skipped_timer = (struct fl__skipped_timer){0};
     sessions->check = (struct fl__result_check){0};
     sessions->failure[0] = '\0';
 }
@@ -82,6 +85,20 @@ void fl__sessions_trim(struct fl__sessions *sessions)
     }
 }
 
+/* Without S5 if the table has no lowest version. UINT64_MAX: no member has a session either. */
+static uint64_t find_lowest_version(const struct fl__sessions *sessions, const fl_id *members, uint32_t count)
+{
+    uint64_t lowest = UINT64_MAX;
+    for (uint32_t k = 0; k < count; k++) {
+        const struct fl__session *session = fl__sessions_find(sessions, members[k]);
+        const uint64_t version = session                        ? session->version
+                                 : sessions->has_lowest_version ? sessions->lowest_version
+                                                                : UINT64_MAX;
+        lowest = version < lowest ? version : lowest;
+    }
+    return lowest;
+}
+
 void fl__sessions_retain(struct fl__sessions *sessions, const fl_id *members, uint32_t count)
 {
     for (uint32_t place = sessions->count; place-- > 0;) {
@@ -91,6 +108,10 @@ void fl__sessions_retain(struct fl__sessions *sessions, const fl_id *members, ui
         if (!is_member)
             end_session(sessions, place);
     }
+    /* This is for queries. It rises only if all members have a session, so no later entry depends on it. */
+    const uint64_t lowest = find_lowest_version(sessions, members, count);
+    if (sessions->has_lowest_version && lowest != UINT64_MAX && lowest > sessions->lowest_version)
+        sessions->lowest_version = (uint32_t)lowest;
 }
 
 /* ----------------------------------------------------------------------------------------------- applying */
@@ -106,20 +127,6 @@ static void register_session(struct fl__sessions *sessions, const struct fl_entr
         end_session(sessions, previous ? place_of(sessions, entry->origin) : 0);
     sessions->list[sessions->count++] = (struct fl__session){
         .member = entry->origin, .id = entry->index, .nonce = head->nonce, .version = head->version};
-}
-
-/* Without S5 if the table has no lowest version. UINT64_MAX: no member has a session either. */
-static uint64_t find_lowest_version(const struct fl__sessions *sessions)
-{
-    uint64_t lowest = UINT64_MAX;
-    for (uint32_t k = 0; k < sessions->members.count; k++) {
-        const struct fl__session *session = fl__sessions_find(sessions, sessions->members.ids[k]);
-        const uint64_t version = session                        ? session->version
-                                 : sessions->has_lowest_version ? sessions->lowest_version
-                                                                : UINT64_MAX;
-        lowest = version < lowest ? version : lowest;
-    }
-    return lowest;
 }
 
 static void apply_commands(struct fl__sessions *sessions, const struct fl_application *application,
@@ -174,7 +181,7 @@ static void apply_pack(struct fl__sessions *sessions, const struct fl_applicatio
     *record = (struct fl__pack_record){.is_skipped = !entry->data};
     if (record->is_skipped)
         return;
-    const uint64_t lowest = find_lowest_version(sessions);
+    const uint64_t lowest = find_lowest_version(sessions, sessions->members.ids, sessions->members.count);
     struct fl_pack pack = {
         .rest = {commands, (size_t)(digests - commands)},
         .command = {.lowest_version = lowest < session->version ? (uint32_t)lowest : session->version},
@@ -195,7 +202,9 @@ void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_applicati
         apply_pack(sessions, application, entry, bytes, &head, self);
     else if (is_of_session && entry->data)
         register_session(sessions, entry, &head);
-    const uint64_t lowest = sessions->has_digests ? find_lowest_version(sessions) : UINT64_MAX;
+    const uint64_t lowest =
+        sessions->has_digests ? find_lowest_version(sessions, sessions->members.ids, sessions->members.count)
+                              : UINT64_MAX;
     if (lowest != UINT64_MAX) {
         sessions->has_lowest_version = true;
         sessions->lowest_version = (uint32_t)lowest;
@@ -220,7 +229,7 @@ static void save_digests(const struct fl__sessions *sessions, struct fl__buffer 
 void fl__sessions_save(const struct fl__sessions *sessions, struct fl__buffer *out)
 {
     fl__buffer_number(out, MAGIC, 3);
-    fl__buffer_number(out, sessions->has_digests ? 2 : 1, 1);
+    fl__buffer_number(out, sessions->skipped_timer.build != 0 ? 3 : sessions->has_digests ? 2 : 1, 1);
     fl__buffer_number(out, sessions->applied, 8);
     fl__buffer_number(out, sessions->count, 4);
     for (uint32_t k = 0; k < sessions->count; k++) {
@@ -240,6 +249,10 @@ void fl__sessions_save(const struct fl__sessions *sessions, struct fl__buffer *o
     }
     if (sessions->has_digests)
         save_digests(sessions, out);
+    if (sessions->skipped_timer.build != 0) {
+        fl__buffer_number(out, sessions->skipped_timer.deadline_us, 8);
+        fl__buffer_number(out, sessions->skipped_timer.build, 8);
+    }
 }
 
 /* A short input gives a cursor that fails. */
@@ -303,6 +316,16 @@ static int load_digests(struct fl__sessions *sessions, struct fl_input *in)
     return fields.failed || has_lowest_version > 1 ? FL_EVERSION : FL_OK;
 }
 
+static int load_skipped_timer(struct fl__skipped_timer *timer, struct fl_input *in)
+{
+    uint8_t bytes[16];
+    struct fl__cursor fields = read_fields(in, bytes, sizeof bytes);
+    timer->is_set = true;
+    timer->deadline_us = fl__cursor_number(&fields, 8);
+    timer->build = fl__cursor_number(&fields, 8);
+    return fields.failed || timer->build == 0 ? FL_EVERSION : FL_OK;
+}
+
 int fl__sessions_load(struct fl__sessions *sessions, struct fl_input *in)
 {
     uint8_t bytes[16];
@@ -310,12 +333,14 @@ int fl__sessions_load(struct fl__sessions *sessions, struct fl_input *in)
     fl__sessions_clear(sessions);
     const uint64_t magic = fl__cursor_number(&fields, 3), version = fl__cursor_number(&fields, 1);
     const uint64_t applied = fl__cursor_number(&fields, 8), count = fl__cursor_number(&fields, 4);
-    const bool is_known = magic == MAGIC && (version == 1 || version == 2);
+    const bool is_known = magic == MAGIC && version >= 1 && version <= 3;
     int result = fields.failed || !is_known || count > FL__SESSIONS_MAX ? FL_EVERSION : FL_OK;
     while (result == FL_OK && sessions->count < count)
         result = load_session(sessions, in);
-    if (result == FL_OK && version == 2)
+    if (result == FL_OK && version >= 2)
         result = load_digests(sessions, in);
+    if (result == FL_OK && version == 3)
+        result = load_skipped_timer(&sessions->skipped_timer, in);
     if (result == FL_OK)
         sessions->applied = applied;
     else

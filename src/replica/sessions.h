@@ -37,12 +37,20 @@ struct fl__member_ids {
     fl_id ids[FL_MEMBERS_MAX];
 };
 
+/* A timer's entry that an operator has skipped, while the state still has its deadline: see T5 in timer.h. */
+struct fl__skipped_timer {
+    bool is_set;
+    uint64_t deadline_us;
+    uint64_t build; /* From that entry. 0 below level 17, where no snapshot has this struct. */
+};
+
 /* All zero: the table is empty. */
 struct fl__sessions {
     fl_index applied; /* The last entry. */
     bool has_digests; /* That entry has level 16 or a higher one. */
     bool has_lowest_version;
     uint32_t lowest_version;
+    struct fl__skipped_timer skipped_timer;
     uint32_t count;
     struct fl__session list[FL__SESSIONS_MAX]; /* The oldest first. */
     /* The configuration at the next entry, which the caller sets. The table can also have sessions of others:
@@ -66,7 +74,7 @@ void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_applicati
                         const struct fl_entry *entry, struct fl_io_buffer bytes, fl_id self);
 /* Drops the oldest results of each session that has too many. */
 void fl__sessions_trim(struct fl__sessions *sessions);
-/* Ends the sessions of all but these members. */
+/* Ends the sessions of all but these members, which may raise the lowest version. */
 void fl__sessions_retain(struct fl__sessions *sessions, const fl_id *members, uint32_t count);
 
 void fl__sessions_save(const struct fl__sessions *sessions, struct fl__buffer *out);

@@ -39,13 +39,10 @@ static void pause_if_overdue(struct fl__dispatcher *dispatcher, const struct fl_
             deadline_us, entry->time_us);
 }
 
-void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_entry *entry)
+static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *entry)
 {
     const struct fl_application *application = &dispatcher->application;
     struct fl__sessions *sessions = &dispatcher->sessions;
-    struct fl__pack_head head;
-    if (!entry->data || !fl__pack_get_head(entry->data, entry->size, &head) || head.kind != FL__PACK_TIMER)
-        return;
     if (!application->timer) {
         (void)snprintf(sessions->failure, sizeof sessions->failure,
                        "the entry runs a timer, and this version of the program has no timer()");
@@ -70,17 +67,35 @@ void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_entry *e
         (void)snprintf(sessions->failure, sizeof sessions->failure, "timer() returned false");
 }
 
-uint64_t fl__timer_find_due(struct fl__dispatcher *dispatcher)
+void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_entry *entry,
+                     struct fl_io_buffer bytes)
+{
+    struct fl__skipped_timer *skipped = &dispatcher->sessions.skipped_timer;
+    struct fl__pack_head head;
+    const bool is_timer = fl__pack_get_head(bytes.data, bytes.size, &head) && head.kind == FL__PACK_TIMER;
+    if (is_timer && entry->data)
+        run_timer(dispatcher, entry);
+    if (!dispatcher->application.timer || dispatcher->sessions.failure[0])
+        return;
+    if (is_timer && !entry->data)
+        *skipped = (struct fl__skipped_timer){true, ask_deadline(dispatcher), head.build};
+    if (skipped->is_set &&
+        (skipped->deadline_us > entry->time_us || ask_deadline(dispatcher) != skipped->deadline_us))
+        *skipped = (struct fl__skipped_timer){0};
+}
+
+struct fl__timer_due fl__timer_find_due(struct fl__dispatcher *dispatcher)
 {
     if (!dispatcher->application.timer || dispatcher->sessions.failure[0])
-        return UINT64_MAX;
+        return (struct fl__timer_due){.time_us = UINT64_MAX};
     const uint64_t deadline_us = ask_deadline(dispatcher),
                    paused_until_us = dispatcher->timer.paused_until_us;
     if (paused_until_us != 0 && deadline_us > paused_until_us) { /* A command has moved the deadline. */
         dispatcher->timer.paused_until_us = 0;
         fl__supervisor_note(dispatcher, FL__CALLBACK_TIMER, NULL);
     }
-    return deadline_us > paused_until_us ? deadline_us : paused_until_us;
+    return (struct fl__timer_due){deadline_us > paused_until_us ? deadline_us : paused_until_us,
+                                  dispatcher->sessions.skipped_timer};
 }
 
 /* --------------------------------------------------------------------------------------------- the engine */
@@ -108,10 +123,42 @@ static bool has_level(struct fl__dispatcher *dispatcher)
     return false;
 }
 
-fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, uint64_t due_us)
+/* Only members with the option `build` report the value that a timer's entry has. */
+static bool is_running(const struct fl__dispatcher *dispatcher, uint64_t build)
+{
+    const struct fl__transport *transport = &dispatcher->node->transport;
+    bool is_found = build == 0 || build == dispatcher->timer.build;
+    for (const struct fl__slot *slot = transport->slots; slot < transport->slots + transport->slot_count;
+         slot++)
+        is_found |= slot->used && slot->is_up && slot->replica->build == build;
+    return is_found;
+}
+
+static void report_suspension(struct fl__dispatcher *dispatcher, bool is_skipped, bool is_invalid)
+{
+    struct fl__machine_report *report = &dispatcher->node->machine_report;
+    if (!dispatcher->timer.is_ready ||
+        (is_skipped == report->is_timer_skipped && is_invalid == report->is_deadline_invalid))
+        return;
+    report->is_timer_skipped = is_skipped;
+    report->is_deadline_invalid = is_invalid;
+    if (is_skipped || is_invalid)
+        fl__say(&dispatcher->log, FL_LOG_ERROR,
+                "suspends timers until the deadline or the build changes, because %s",
+                is_skipped ? "an operator has skipped a timer" : "the deadline is invalid");
+    else
+        fl__say(&dispatcher->log, FL_LOG_INFO, "resumes timers");
+}
+
+fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__timer_due *due)
 {
     struct fl__replica_timer *timer = &dispatcher->timer;
     struct fl_node *node = dispatcher->node;
+    const uint64_t due_us = due->time_us;
+    const bool is_skipped = due->skipped.is_set && is_running(dispatcher, due->skipped.build);
+    report_suspension(dispatcher, is_skipped, due_us == FL__DEADLINE_INVALID);
+    if (is_skipped)
+        return PAUSE_US; /* Another member's new build causes no notice. */
     if (due_us == UINT64_MAX || !timer->is_ready || timer->is_sent || node->status.role != FL_LEADER)
         return UINT64_MAX;
     fl__node_now(node);
@@ -121,7 +168,8 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, uint64_t due_us)
     const bool is_behind = node->applier.applied < timer->awaited && timer->awaited <= node->status.last;
     if (is_behind || fl__dispatcher_now(dispatcher) < timer->retry_at || !has_level(dispatcher))
         return PAUSE_US;
-    fl__pack_put_head(timer->entry, &(struct fl__pack_head){.kind = FL__PACK_TIMER});
+    const uint64_t build = fl__node_level(node) >= FL__LEVEL_RELEASES ? timer->build : 0;
+    fl__pack_put_head(timer->entry, &(struct fl__pack_head){.kind = FL__PACK_TIMER, .build = build});
     timer->is_sent = fl_node_propose(node, &timer->request, timer->entry, sizeof timer->entry) == FL_OK;
     return timer->is_sent ? UINT64_MAX : PAUSE_US;
 }

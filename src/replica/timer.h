@@ -7,17 +7,29 @@
  *       entry changes nothing, and the leader needs no session for it.
  *   T3  A deadline that timer() leaves in the past gets one entry in each pause.
  *   T4  An entry with an unknown outcome is not repeated until the state has reached it. Otherwise a slow
- *       callback on the leader would cause one entry in each request time-out. */
+ *       callback on the leader would cause one entry in each request time-out.
+ *   T5  After a timer's entry was skipped, the leader appends no other while the deadline stays the same and
+ *       a member is known to run the build that wrote it. This rule changes the meaning of no entry. */
 #ifndef FL_REPLICA_TIMER_H
 #define FL_REPLICA_TIMER_H
 
 #include <fairlead/node.h>
 
-#include "base/pack_format.h"
+#include "replica/sessions.h"
+
+/* From next_timer() of the Python package: the deadline is invalid. No clock reaches this value. */
+#define FL__DEADLINE_INVALID (UINT64_MAX - 1)
 
 struct fl__dispatcher;
 
+struct fl__timer_due {
+    uint64_t time_us; /* On the log's clock; UINT64_MAX: there is no deadline. */
+    struct fl__skipped_timer skipped;
+};
+
 struct fl__replica_timer {
+    uint64_t build; /* For T5: the option `build`, or else the executable. It is set before the open. */
+
     /* The engine's. */
     struct fl_request request;
     uint8_t entry[FL__PACK_HEAD_SIZE];
@@ -31,16 +43,17 @@ struct fl__replica_timer {
     bool has_named_overdue;
 
     /* Under the lock. */
-    uint64_t due_us; /* On the log's clock; UINT64_MAX: there is no deadline. */
+    struct fl__timer_due due;
 };
 
 /* The applier, without the lock. The first applies an entry if it is a timer's, and may set the failure of
- * the sessions. The second returns the next value of `due_us`. */
-void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_entry *entry);
-uint64_t fl__timer_find_due(struct fl__dispatcher *dispatcher);
+ * the sessions. The second returns the next value of `due`. */
+void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_entry *entry,
+                     struct fl_io_buffer bytes);
+struct fl__timer_due fl__timer_find_due(struct fl__dispatcher *dispatcher);
 
 /* The engine, without the lock. Returns the time until the next call is needed. */
-fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, uint64_t due_us);
+fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__timer_due *due);
 void fl__timer_answer(struct fl__dispatcher *dispatcher, int outcome);
 
 #endif

@@ -385,10 +385,11 @@ static void run_load(struct fl__dispatcher *dispatcher, void *owner)
                       : fl_input_read(in, &rest, 1) > 0                ? "load() did not read all of it"
                                                                        : NULL;
     dispatcher->lacks_state = false;
-    const uint64_t due_us = why ? UINT64_MAX : fl__timer_find_due(dispatcher);
+    const struct fl__timer_due due =
+        why ? (struct fl__timer_due){.time_us = UINT64_MAX} : fl__timer_find_due(dispatcher);
     fl__dispatcher_lock(dispatcher);
     const bool is_canceled = transfer->is_canceled;
-    dispatcher->timer.due_us = due_us;
+    dispatcher->timer.due = due;
     fl__dispatcher_unlock(dispatcher);
     if (why && !is_canceled)
         fl__say(&dispatcher->log, FL_LOG_ERROR, "cannot load a snapshot: %s", why);

@@ -226,9 +226,28 @@ class FaultyDeadline(Alarm):
         return self.due and {}["the fault"]
 
 
-@pytest.mark.parametrize("faulty", [FaultyTimer, FaultyDeadline])
-def test_an_exception_in_a_timer_stops_the_member_until_its_class_is_corrected(open_one, caplog, faulty):
-    with open_one(faulty, application="Alarm") as alarm:
+def test_an_invalid_deadline_suspends_timers_while_calls_go_on(open_one, caplog):
+    with open_one(Alarm, admin=ADMIN) as alarm:
+        for count in (1, 2):
+            alarm.set(math.nan)
+            wait_for(lambda: caplog.text.count("suspends timers") == count)
+            assert caplog.text.count("must return seconds or None, not nan") == count
+            assert "timers are suspended" in program("status", "--node", ADMIN)
+            alarm.set(0.01)
+            assert alarm.above(count - 1) == count
+
+
+def test_a_deadline_that_raises_suspends_timers_until_its_class_is_corrected(open_one, caplog):
+    with open_one(FaultyDeadline, application="Alarm") as alarm:
+        alarm.set(0.01)
+        wait_for(lambda: "KeyError: 'the fault'" in caplog.text and "suspends timers" in caplog.text)
+        assert alarm.above(-1) == 0
+    with open_one(Alarm) as alarm:
+        assert alarm.above(0) == 1
+
+
+def test_an_exception_in_a_timer_stops_the_member_until_its_class_is_corrected(open_one, caplog):
+    with open_one(FaultyTimer, application="Alarm") as alarm:
         alarm.set(0.01)
         wait_for(lambda: "KeyError: 'the fault'" in caplog.text and "has stopped at entry" in caplog.text)
         with pytest.raises(fairlead.RefusedError):

@@ -180,6 +180,7 @@ bool fl__disk_had_damage(const struct fl__vitals *vitals);
 /* -------------------------------------------------------------------- the state machine (rules_machine.c) */
 
 fl__node_rule fl__rules_machine_fails;
+fl__node_rule fl__rules_machine_timers;
 fl__node_rule fl__rules_machine_results;
 fl__node_rule fl__rules_machine_history;
 fl__node_rule fl__rules_machine_standby, fl__rules_machine_verdict;

@@ -581,6 +581,7 @@ static const struct {
     {.of_cluster = fl__rules_disk_full},
     {.of_node = fl__rules_machine_history},
     {.of_node = fl__rules_machine_fails},
+    {.of_node = fl__rules_machine_timers},
     {.of_node = find_full_log},
     {.of_node = fl__rules_faults_lag},
     {.of_node = find_disagreement},

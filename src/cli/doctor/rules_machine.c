@@ -28,6 +28,38 @@ void fl__rules_machine_fails(const struct fl__exam *exam, const struct fl__view 
                         exam->options);
 }
 
+/* Members with one state have one cause, so they share a finding. */
+void fl__rules_machine_timers(const struct fl__exam *exam, const struct fl__view *view,
+                              struct fl__findings *out)
+{
+    const struct fl__survey *survey = &exam->survey;
+    uint32_t nodes = 0;
+    for (unsigned k = 0; k < survey->count; k++)
+        if (!fl__survey_is_gone(survey, &survey->views[k]))
+            nodes |= (uint32_t)(survey->views[k].is_timer_skipped || survey->views[k].is_deadline_invalid)
+                     << k;
+    if (nodes == 0 || view != &survey->views[__builtin_ctz(nodes)])
+        return;
+    fl__finding_add(out, FL__PROBLEM, FL__CODE_MACHINE_FAILS, "timers are suspended");
+    out->last->nodes |= nodes;
+    if (view->is_timer_skipped)
+        fl__finding_say(out, "cause",
+                        "a timer was skipped, and would fail again: the deadline is still the same");
+    else
+        fl__finding_say(out, "cause", "the deadline is invalid; the log of %s has the exception", view->name);
+    fl__finding_say(out, "now", "reads and writes go on, but no timer runs");
+    fl__finding_say(
+        out, "do",
+        "change the deadline with a write, such as one that deletes the job; or start all members with a corrected build");
+}
+
+static void say_last_difference(const struct fl__view *view, struct fl__findings *out)
+{
+    fl__finding_say(out, "now",
+                    "%" PRIu64 " entries differ, perhaps for different reasons. The last is entry %" PRIu64,
+                    view->results_count, view->results_last);
+}
+
 void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__view *view,
                                struct fl__findings *out)
 {
@@ -38,6 +70,8 @@ void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__vie
     if (view->results_differ != 0)
         fl__finding_say(out, "now", "they differ at entry %" PRIu64 "%s%s", view->results_differ,
                         view->results_detail[0] != '\0' ? ": " : "", view->results_detail);
+    if (view->results_count > 1)
+        say_last_difference(view, out);
     if (view->is_in_doubt) {
         fl__rules_faults_say(out, exam, view, fl__fault_row(FL__NODE_FAULT_IN_DOUBT));
         fl__finding_say(out, "", "if its program has changed, start a corrected one");
@@ -61,6 +95,13 @@ void fl__rules_machine_history(const struct fl__exam *exam, const struct fl__vie
                         view->quarantines, view->quarantines == 1 ? "" : "s");
         fl__finding_say(out, "now", "a majority had other data, so clients may have read wrong values here");
         fl__finding_say(out, "do", "if it has the file snapshot-outvoted, move that backup of its data away");
+    }
+    if (view->results_count > 1 && view->results_differ == 0) {
+        fl__finding_add(out, FL__HINT, FL__CODE_DIFFERENT,
+                        "%s had a harmless difference of results, and others since", view->name);
+        say_last_difference(view, out);
+        fl__finding_say(out, "do", "let the members compare their states again: %s snapshot%s", exam->program,
+                        exam->options);
     }
     if (!view->answers || view->overruled == 0 || fl__survey_is_gone(&exam->survey, view))
         return;

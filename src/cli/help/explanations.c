@@ -685,7 +685,8 @@ static const struct fl_explanation pages[] = {
      "The node votes and stores the log. While its snapshots fail, its log grows, and its state is compared with no "
      "other. While it cannot load its state, it is suspended: it refuses reads and writes, and leaves the lead to others.",
      "Memory or disk space is short, or the data directory is not writable. In a program that embeds the library, a "
-     "callback such as save() or load() fails, hangs or has crashed the process: the finding names it.",
+     "callback such as save() or load() fails, hangs or has crashed the process: the finding names it. Timers are "
+     "suspended after a skip of a timer, and while the deadline is invalid.",
      "Remove the cause, and keep the data directory. A node tries to load its state again by itself, after a pause of "
      "up to a minute. A failed snapshot is reported until a later one succeeds: fairlead snapshot takes one."},
     {FL__CODE_STANDS_BY, "problem", "a replica stands by",

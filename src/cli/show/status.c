@@ -71,6 +71,9 @@ static void add_machine(cJSON *json, const struct fl__view *view)
     fl__json_add_integer(json, "snapshot_failed", view->snapshot_failed);
     fl__json_add_integer(json, "results_differ", view->results_differ);
     fl__json_add_text(json, "results_detail", view->results_detail);
+    fl__json_add_integer(json, "results_count", view->results_count);
+    fl__json_add_integer(json, "results_last", view->results_last);
+    cJSON_AddBoolToObject(json, "timers_suspended", view->is_timer_skipped || view->is_deadline_invalid);
     fl__json_add_integer(json, "overruled", view->overruled);
     fl__json_add_text(json, "build", view->build);
     fl__json_add_text(json, "verdict", view->verdict);
@@ -423,6 +426,8 @@ static void print_disks(const struct fl__survey *survey, FILE *out)
 static void print_machines(const struct fl__survey *survey, FILE *out)
 {
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (view->is_timer_skipped || view->is_deadline_invalid)
+            fprintf(out, "  %s: timers are suspended; `doctor` says why\n", view->name);
         if (view->machine_problem[0] != '\0')
             fprintf(out, "  %s: %s\n", view->name, view->machine_problem);
         else if (view->snapshot_failed != 0 && view->snapshot_failure[0] != '\0')

@@ -9,6 +9,12 @@
 #define FL__PROBLEM_TEXT_SIZE 160
 #define FL__RESULT_SUMMARY_SIZE 100
 
+struct fl__difference_count {
+    uint64_t count; /* Of entries whose results differ. */
+    fl_index last;
+    char summary[FL__RESULT_SUMMARY_SIZE]; /* Of the last one; may be empty. */
+};
+
 /* Results that differ from a digest in the log. */
 struct fl__difference {
     fl_index index;   /* Of the entry whose results differ; 0: there is no difference. */
@@ -17,7 +23,23 @@ struct fl__difference {
     bool is_accepted; /* By an operator. The member is then not strict about it. */
     bool must_stop;
     char summary[FL__RESULT_SUMMARY_SIZE]; /* May be empty. */
+    struct fl__difference_count all;       /* This one, and those that were found before its report. */
 };
+
+static inline void fl__difference_count(struct fl__difference_count *sum, struct fl__difference_count later)
+{
+    later.count += sum->count;
+    *sum = later;
+}
+
+/* Keeps the first difference, or the first that stops the member, and counts the others. */
+static inline void fl__difference_add(struct fl__difference *first, const struct fl__difference *later)
+{
+    if (first->index == 0 || (later->must_stop && !first->must_stop))
+        *first = *later;
+    else
+        fl__difference_count(&first->all, later->all);
+}
 
 struct fl__machine_report {
     /* Is called once in each heartbeat interval. NULL: the machine is no replica. */
@@ -32,7 +54,8 @@ struct fl__machine_report {
     /* The callback that commands and queries wait for, and for how long it has made no progress; 0: none. */
     char callback[16];
     fl_time_us callback_us;
-    bool is_stuck; /* That time has reached FL__STUCK_US. */
+    bool is_stuck;                              /* That time has reached FL__STUCK_US. */
+    bool is_timer_skipped, is_deadline_invalid; /* Either suspends timers: see replica/timer.h. */
 
     /* Only in a copy from fl__look_machine(). Equal states may give different snapshots; and the newest
      * snapshot's checksum, as "VERSION:CHECKSUM", or empty if this process has not computed one. */
@@ -42,6 +65,7 @@ struct fl__machine_report {
     /* See snapshot/result_mismatch.h. */
     fl_index differs; /* The first entry whose results differ here from those that a caller got; 0: none. */
     char differs_detail[FL__RESULT_SUMMARY_SIZE]; /* The application's summary of them; may be empty. */
+    struct fl__difference_count differences;      /* From that one on, also once it counts as harmless. */
     bool is_in_doubt;   /* The member serves nothing, and keeps no snapshot, until a comparison decides. */
     bool has_stopped;   /* The node's halt is at `differs`, and has that cause. */
     fl_index overruled; /* A caller got a result for this entry that a majority did not compute; 0: none. */

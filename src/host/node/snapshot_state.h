@@ -62,6 +62,8 @@ struct fl__result_mismatch {
     fl_index withheld; /* At this marker, the last one, a member in doubt only compared its state; 0: none. */
     fl_index incomplete; /* The latest comparison for which a voter's report has not come in time. */
     fl_time_us waits_since, request_at, pause_us;
+    fl_index logged; /* The last difference that the log has named. */
+    fl_time_us log_at, log_pause_us;
     bool is_strict, is_harmless, is_asking;
 };
 

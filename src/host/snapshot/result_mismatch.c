@@ -55,10 +55,12 @@ void fl__mismatch_report(struct fl_node *node, const struct fl__difference *diff
     struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
     const fl_index index = difference->index;
     const char *detail = difference->summary;
+    fl__difference_count(&node->machine_report.differences, difference->all);
     if (mismatch->is_harmless || node->machine_report.differs != 0)
         return;
     set_difference(node, index, detail);
     mismatch->difference = *difference;
+    mismatch->logged = index;
     schedule_request(mismatch, fl__node_now(node));
     if (difference->is_accepted) /* Without a snapshot, the next build would stop at this entry again. */
         node->snapshots.missed = node->fatal.crashes->agreement.accepted;
@@ -79,6 +81,7 @@ void fl__mismatch_forget(struct fl_node *node)
 {
     set_difference(node, 0, "");
     node->machine_report.is_in_doubt = node->snapshots.mismatch.is_harmless = false;
+    node->machine_report.differences = (struct fl__difference_count){0};
 }
 
 static void settle(struct fl_node *node, const struct fl__result_poll *poll)
@@ -97,11 +100,14 @@ static void settle(struct fl_node *node, const struct fl__result_poll *poll)
     } else if (is_harmless) {
         fl__say(&node->log, FL_LOG_WARN,
                 "has the same state as a majority, so it treats the other results of entry %" PRIu64
-                " and of later entries as harmless",
+                " as harmless. It counts later differences, and leaves them to the usual comparisons",
                 index);
     }
+    const struct fl__difference_count differences = node->machine_report.differences;
     fl__mismatch_forget(node);
     node->snapshots.mismatch.is_harmless = is_harmless;
+    if (is_harmless)
+        node->machine_report.differences = differences;
     fl__node_wake(node);
 }
 
@@ -143,10 +149,28 @@ static void decide(struct fl_node *node, const struct fl__result_poll *poll)
     }
 }
 
+/* With a clock in its results, a program differs at every entry. So the pauses double while that lasts. */
+static void log_later_differences(struct fl_node *node)
+{
+    struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
+    const struct fl__difference_count *all = &node->machine_report.differences;
+    if (all->count == 0 || all->last == mismatch->logged || node->now < mismatch->log_at)
+        return;
+    mismatch->logged = all->last;
+    mismatch->log_pause_us =
+        REQUEST_PAUSE_US + (node->now < mismatch->log_at + QUIET_US ? 2 * mismatch->log_pause_us : 0);
+    mismatch->log_at = node->now + mismatch->log_pause_us;
+    fl__say(&node->log, FL_LOG_WARN,
+            "has other results than callers got for %" PRIu64 " entries now. The last is entry %" PRIu64
+            "%s%s",
+            all->count, all->last, all->summary[0] ? ": " : "", all->summary);
+}
+
 void fl__mismatch_look(struct fl_node *node)
 {
     struct fl__result_mismatch *mismatch = &node->snapshots.mismatch;
     bool asks = false;
+    log_later_differences(node);
     if (node->machine_report.differs != 0 && fl__compare_uses_checksums(node)) {
         const struct fl__result_poll poll = fl__compare_poll_results(node, mismatch->difference.noticed);
         if (can_decide(node, &poll)) {

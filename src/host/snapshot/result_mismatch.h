@@ -13,7 +13,9 @@
  *   - The results of a majority match the log: a strict member stops, unless that majority has its state.
  *   - The results of a majority differ too: the member goes on, and reports that the caller was overruled.
  *   - All voters have reported, or ten seconds have passed: the member goes on, and keeps its report. While a
- *     voter's report is missing, it asks for further comparisons, after growing pauses. */
+ *     voter's report is missing, it asks for further comparisons, after growing pauses.
+ *
+ * The member counts the differences that follow the first one, and reports the last of them too. */
 #ifndef FL_HOST_SNAPSHOT_RESULT_MISMATCH_H
 #define FL_HOST_SNAPSHOT_RESULT_MISMATCH_H
 

@@ -246,3 +246,28 @@ TEST(test_a_member_that_serves_after_an_unconfirmed_replay_gets_a_warning)
         assert_says("its reason");
     }
 }
+
+TEST(test_suspended_timers_get_one_finding)
+{
+    struct fl__exam *exam = make_replicas(3);
+    exam->survey.views[2].is_deadline_invalid = true;
+    ASSERT_FOUND(exam, 4057);
+    assert_says("the deadline is invalid; the log of n3");
+    exam = make_replicas(3);
+    exam->survey.views[0].is_timer_skipped = exam->survey.views[1].is_timer_skipped = true;
+    assert_true(status_has(exam, "n2: timers are suspended"));
+    ASSERT_FOUND(exam, 4057);
+    assert_says("a timer was skipped");
+}
+
+TEST(test_the_last_difference_of_results_is_named_too)
+{
+    for (uint64_t first = 0; first <= 12; first += 12) {
+        struct fl__exam *exam = make_replicas(3);
+        exam->survey.views[1].results_count = 2;
+        exam->survey.views[1].results_last = 40;
+        exam->survey.views[1].results_differ = first;
+        ASSERT_FOUND(exam, FL__CODE_DIFFERENT);
+        assert_says("The last is entry 40");
+    }
+}

@@ -204,6 +204,82 @@ TEST(test_a_waiting_read_sees_the_lowest_version_rise)
     faulty_end();
 }
 
+TEST(test_a_read_sees_the_lowest_version_at_the_entry_that_removes_the_older_member)
+{
+    struct fl__sessions *sessions = calloc(1, sizeof *sessions);
+    sessions->has_lowest_version = true;
+    sessions->lowest_version = 1;
+    for (uint32_t k = 1; k <= 3; k++)
+        sessions->list[sessions->count++] = (struct fl__session){.member = k, .version = k};
+    fl__sessions_retain(sessions, (fl_id[]){2, 3, 4}, 3);
+    assert_int_equal(sessions->lowest_version, 1); /* The fourth has not told its version. */
+    fl__sessions_retain(sessions, (fl_id[]){2, 3}, 2);
+    assert_int_equal(sessions->lowest_version, 2);
+    free(sessions);
+}
+
+/* These queries wait for a write. Then "f" fails, "l" has a large result, and others an empty one. */
+static const char large[1 << 20];
+static _Atomic int run_count, good_count, failed_count;
+
+static void query_large(void *state, const void *data, size_t size, struct fl_output *result)
+{
+    if (size > 0 && ((struct faulty_state *)state)->value == 0)
+        fl_output_not_yet(result);
+    else if (size > 0 && *(const char *)data == 'f')
+        fl_apply_fail(result, "the test fails this query");
+    else if (size > 0 && *(const char *)data == 'l')
+        run_count += fl_output_write(result, large, sizeof large);
+}
+
+static void query_large_pack(void *state, struct fl_pack *pack)
+{
+    for (const struct fl_command *query; (query = fl_pack_next(pack));) {
+        const int letter = query->size > 0 ? *(const char *)query->data : 0;
+        if (letter && ((struct faulty_state *)state)->value == 0) {
+            fl_pack_not_yet(pack);
+        } else if (letter == 'f') {
+            fl_pack_fail(pack, "the test fails this query");
+            return;
+        } else {
+            run_count += letter == 'l';
+            fl_pack_add_result(pack, large, letter == 'l' ? sizeof large : 0);
+        }
+    }
+}
+
+static void count_outcome(void *context, int outcome, const void *result, size_t size)
+{
+    (void)result;
+    const char letter = *(const char *)context;
+    assert_int_equal(outcome, letter == 'f' ? FL_ENORESULT : FL_OK);
+    assert_int_equal(size, letter == 'l' ? sizeof large : 0);
+    if (letter == 'l')
+        assert_int_equal(run_count--, 1);
+    ++*(outcome == FL_OK ? &good_count : &failed_count);
+}
+
+TEST(test_each_query_fails_alone_and_large_results_are_not_held_together)
+{
+    static char letters[] = "sllslssfslfsl";
+    for (int has_packs = 0; has_packs < 2; has_packs++) {
+        faulty_begin(PORT, 1, 1);
+        good_count = failed_count = 0;
+        faulty[0].application.query = query_large;
+        faulty[0].application.query_pack = has_packs ? query_large_pack : NULL;
+        faulty_start(0);
+        for (char *letter = letters; *letter; letter++)
+            assert_int_equal(
+                fl_replica_submit_read(faulty[0].replica, letter, 1, PATIENCE_US, count_outcome, letter),
+                FL_OK);
+        assert_int_equal(fl_replica_read(faulty[0].replica, "", 0, PATIENCE_US, NULL), FL_OK);
+        faulty_write(0);
+        AWAIT(good_count == 11 && failed_count == 2);
+        assert_true(has_logged(0, "the test fails this query"));
+        faulty_end();
+    }
+}
+
 TEST(test_a_member_that_is_cut_off_ends_its_waiting_reads_and_answers_local_ones)
 {
     struct call call;
@@ -361,5 +437,56 @@ TEST(test_a_member_without_a_timer_stops_at_its_entry_and_a_failed_timer_is_trie
     faulty_use_timers(0);
     faulty_start(0);
     assert_int_equal(faulty_read(0), 1);
+    faulty_end();
+}
+
+static void skip_a_timer(void)
+{
+    set_timer(0, 0);
+    for (int n = 0; n < 3; n++)
+        AWAIT(look(n)->status.fatal != 0);
+    AWAIT(faulty_skip(tries % 3, FL_SKIP_EVERYWHERE) == FL_OK);
+    for (int n = 0; n < 3; n++)
+        AWAIT(look(n)->report.is_timer_skipped);
+}
+
+static void restart_with(int n, const char *build, enum trouble trouble)
+{
+    faulty_stop(n);
+    faulty[n].options.build = build;
+    faulty[n].troubles[FL__CALLBACK_TIMER] = trouble;
+    faulty_start(n);
+    faulty_read(n);
+}
+
+TEST(test_a_skip_suspends_timers_until_the_deadline_or_the_build_changes)
+{
+    faulty_begin(PORT, 1, 3);
+    for (int n = 0; n < 3; n++) {
+        faulty_use_timers(n);
+        faulty[n].options.build = "faulty";
+        faulty[n].troubles[FL__CALLBACK_TIMER] = TROUBLE_FAILS;
+        faulty_start(n);
+    }
+    for (int n = 0; n < 3; n++)
+        faulty_write(n);
+    skip_a_timer();
+    set_timer(1, UINT64_MAX / 2);
+    for (int n = 0; n < 3; n++)
+        AWAIT(has_logged(n, "resumes timers"));
+    skip_a_timer();
+    for (int n = 0; n < 3; n++) {
+        faulty_snapshot(n);
+        restart_with(n, "faulty", TROUBLE_FAILS);
+        AWAIT(look(n)->report.is_timer_skipped);
+    }
+    for (int n = 0; n < 3; n++) {
+        for (int k = 0; k < 3; k++)
+            AWAIT(look(k)->report.is_timer_skipped);
+        assert_int_equal(faulty_read(n), 3);
+        restart_with(n, "corrected", TROUBLE_NONE);
+    }
+    for (int n = 0; n < 3; n++)
+        AWAIT(faulty_read(n) == 4 && !look(n)->report.is_timer_skipped);
     faulty_end();
 }

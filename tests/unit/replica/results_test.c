@@ -374,3 +374,17 @@ TEST(test_a_member_that_replaces_its_disk_keeps_the_lowest_version_from_rising)
     assert_int_equal(faulty[2].lowest_version, 2);
     faulty_end();
 }
+
+TEST(test_a_harmless_difference_does_not_hide_a_later_one)
+{
+    for (int is_compared = 0; is_compared < 2; is_compared++) {
+        begin(3, false, is_compared);
+        faulty[2].noise = 1;
+        const fl_index first = write_and_await_check(0, 2);
+        AWAIT(has_logged(2, is_compared ? "as harmless" : "Its state may be wrong"));
+        write_and_await_check(0, 2);
+        AWAIT(has_logged(2, "for 2 entries now"));
+        assert_true(look(2)->report.differences.count == 2 && look(2)->report.differences.last > first);
+        faulty_end();
+    }
+}
