@@ -36,7 +36,7 @@ def open(machine_name_version_checksum_strict_timer: tuple[object, str, int, int
          log_and_level: tuple[Inbox, int],
          directory_name_members_listen_admin_insecure_never_learner: tuple[
              bytes, str, str, str | None, str | None, bool, bool, bool],
-         never_polls: bool,
+         never_polls_never_io_uring: tuple[bool, bool],
          release_build: tuple[str | None, str],
          certificate_key_ca: tuple[bytes, ...],
          queue_election_quiet_log_source: tuple[int, int, int, int, int], /) -> tuple[int, bytes, Handle]:

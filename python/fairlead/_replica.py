@@ -71,7 +71,7 @@ class Replica(Generic[T]):
                  never_bootstraps: bool = False, learner: bool = False, args: Sequence[object] = (),
                  kwargs: Mapping[str, object] | None = None, socket: PathText | None = None,
                  socket_group: str | int | None = None, open_timeout: float = 10.0, never_polls: bool = False,
-                 release: str | None = None, build: str | None = None) -> None:
+                 release: str | None = None, build: str | None = None, never_uses_io_uring: bool = False) -> None:
         if not inspect.isbuiltin(threading.get_ident):
             raise OpenError("Replica() needs real threads, which gevent or eventlet has replaced. Run the member with "
                             "`python -m fairlead`, without monkey patching, and call it with fairlead.connect()")
@@ -112,7 +112,7 @@ class Replica(Generic[T]):
                     bool(machine.timer_methods)),
                    (self._lines, 3 if self._log.isEnabledFor(logging.DEBUG) else 2),
                    (os.fsencode(directory), name, members, listen, admin, insecure, never_bootstraps, learner),
-                   never_polls,
+                   (never_polls, never_uses_io_uring),
                    (release, build),
                    tuple(map(os.fsencode, tls or ("", "", ""))),
                    (queue_size_max, to_microseconds("election_timeout", election_timeout),

@@ -61,16 +61,16 @@ static PyObject *open_replica(PyObject *module, PyObject *args)
     const char *application_name, *certificate, *key, *ca;
     unsigned version;
     unsigned short checksum_format;
-    int insecure, never_polls, is_strict, has_timer;
+    int insecure, never_polls, never_uses_io_uring, is_strict, has_timer;
     unsigned long long queue_size_max;
     (void)module;
-    if (!PyArg_ParseTuple(args, "(OsIHpp)(Oi)(ysszzppp)p(zs)(yyy)(KKKKK)", &parsed.machine, &application_name,
-                          &version, &checksum_format, &is_strict, &has_timer, &parsed.log_capsule,
-                          &parsed.log_level, &options.directory, &options.name, &options.members,
-                          &options.listen, &options.admin, &insecure, &parsed.never_bootstraps,
-                          &parsed.is_learner, &never_polls, &options.release, &options.build, &certificate,
-                          &key, &ca, &queue_size_max, &parsed.election_timeout_us, &parsed.quiet_us,
-                          &parsed.log_size_max, &parsed.source_id) ||
+    if (!PyArg_ParseTuple(
+            args, "(OsIHpp)(Oi)(ysszzppp)(pp)(zs)(yyy)(KKKKK)", &parsed.machine, &application_name, &version,
+            &checksum_format, &is_strict, &has_timer, &parsed.log_capsule, &parsed.log_level,
+            &options.directory, &options.name, &options.members, &options.listen, &options.admin, &insecure,
+            &parsed.never_bootstraps, &parsed.is_learner, &never_polls, &never_uses_io_uring,
+            &options.release, &options.build, &certificate, &key, &ca, &queue_size_max,
+            &parsed.election_timeout_us, &parsed.quiet_us, &parsed.log_size_max, &parsed.source_id) ||
         !(parsed.log = fl__inbox_of(parsed.log_capsule)))
         return NULL;
     struct python_replica *handle = malloc(sizeof *handle);
@@ -90,6 +90,7 @@ static PyObject *open_replica(PyObject *module, PyObject *args)
     options.trial_only_reports = !is_strict;
     options.insecure = insecure;
     options.never_polls = never_polls;
+    options.never_uses_io_uring = never_uses_io_uring;
     options.queue_size_max = queue_size_max;
     if (certificate[0])
         fl_replica_use_tls(&options, certificate, key, ca);

@@ -339,7 +339,8 @@ static int create_engine(struct fl_replica *replica)
 {
     const struct fl_replica_options *options = &replica->options;
     const char *directory = replica->node_options.directory;
-    int result = fl__engine_create_private(&replica->io, directory && directory[0] != '/');
+    const bool is_relative = directory && directory[0] != '/';
+    int result = fl__engine_create_private(&replica->io, is_relative, !options->never_uses_io_uring);
     if (result == FL_OK)
         fl_io_uring_busy_poll(replica->io, !options->never_polls);
     if (result == FL_OK && options->tls) {
