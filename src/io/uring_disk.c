@@ -24,6 +24,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -62,8 +63,20 @@ void fl__windows_release(struct uring *uring)
 {
     for (int k = 0; k < FL__WINDOW_COUNT; k++) {
         close_window(&uring->windows[k]);
-        free(uring->windows[k].room);
+        if (uring->windows[k].room)
+            (void)munmap(uring->windows[k].room, ROOM_SIZE);
     }
+}
+
+/* open(2) forbids a fork() during direct I/O from memory that the child inherits. */
+static bool map_room(struct window *window)
+{
+    void *room = mmap(NULL, ROOM_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (room == MAP_FAILED)
+        return false;
+    (void)madvise(room, ROOM_SIZE, MADV_DONTFORK);
+    window->room = room;
+    return true;
 }
 
 /* The file's, or the first that is free. NULL: all are in use, or there is no memory. They do not go from
@@ -78,7 +91,7 @@ static struct window *window_for(struct fl_io_file *file, struct uring *uring)
         if (!window->file || (has_rested && !window->file->is_changing))
             found = window;
     }
-    if (!found || (!found->room && posix_memalign((void **)&found->room, BLOCK, ROOM_SIZE) != 0))
+    if (!found || (!found->room && !map_room(found)))
         return NULL;
     if (found->file != file)
         close_window(found);
