@@ -4,6 +4,7 @@
  * for all streams. Credit that is given back while its bytes are being looked at never stops the receiving:
  * to stop and to start again would cost two calls of the system for each request of a client. */
 #include "engine.h"
+#include "sanitizer.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -56,12 +57,16 @@ static void on_closed(uv_handle_t *handle)
 void fl__stream_abandon(struct fl_io_stream *stream)
 {
     if (!uv_is_closing((uv_handle_t *)&stream->tcp))
-        uv_close((uv_handle_t *)&stream->tcp, on_closed);
+        fl__stream_release(stream);
 }
 
 void fl__stream_release(struct fl_io_stream *stream)
 {
+    int descriptor = -1;
+    (void)uv_fileno((uv_handle_t *)&stream->tcp, &descriptor);
+    fl__sanitizer_begin_close(&descriptor, 1);
     uv_close((uv_handle_t *)&stream->tcp, on_closed);
+    fl__sanitizer_end_close();
 }
 
 void fl__stream_close(struct fl_io *io, struct fl_io_op *op, struct fl_io_stream *stream)
