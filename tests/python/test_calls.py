@@ -12,6 +12,7 @@ import random
 import re
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -560,3 +561,14 @@ def test_a_method_that_would_run_later_cannot_be_marked():
     for function in (coroutine, generator, staticmethod(len)):
         with pytest.raises(TypeError, match="mark an ordinary method"):
             fairlead.write(function)
+
+
+def test_an_option_selects_libuv(open_one: Callable[..., fairlead.Replica[Store]]) -> None:
+    def count_rings() -> int:
+        with open("/proc/self/maps") as maps:
+            return maps.read().count("[io_uring]")
+
+    before = count_rings()
+    with open_one(Store, never_uses_io_uring=True) as store:
+        store.add()
+        assert count_rings() <= before
