@@ -215,8 +215,7 @@ static void run_batch(struct fl__dispatcher *dispatcher, void *owner)
     fl__dispatcher_lock(dispatcher);
     dispatcher->timer.due = due;
     if (place > 0)
-        fl__queries_note_applied(dispatcher, batch->entries[place - 1].index,
-                                 batch->entries[place - 1].time_us);
+        fl__queries_note_applied(dispatcher, &batch->entries[place - 1]);
     if (failure[0]) {
         memcpy(task->failure, failure, sizeof task->failure);
         task->difference = sessions->check.difference;

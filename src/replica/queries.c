@@ -137,12 +137,32 @@ bool fl__queries_work(struct fl__dispatcher *dispatcher)
 
 /* --------------------------------------------------------------------------------------------- the engine */
 
-void fl__queries_note_applied(struct fl__dispatcher *dispatcher, fl_index index, uint64_t time_us)
+void fl__queries_note_applied(struct fl__dispatcher *dispatcher, const struct fl_entry *entry)
 {
     struct fl__queries *queries = &dispatcher->queries;
-    if (queries->least_applied != 0 && index > queries->least_applied)
-        queries->least_applied = index;
-    if (time_us > queries->time_us)
+    if (queries->least_applied != 0 && entry->index > queries->least_applied)
+        queries->least_applied = entry->index;
+    if (entry->index < queries->clock_index)
+        return;
+    if (entry->term > queries->clock_term || entry->time_us > queries->time_us)
+        queries->time_us = entry->time_us;
+    if (entry->term > queries->clock_term)
+        queries->clock_term = entry->term;
+    queries->clock_index = entry->index;
+    queries->wall_offset_us = (int64_t)(entry->wall_us - entry->time_us);
+}
+
+/* 0: the core does not know the entry as committed. */
+static fl_term committed_term(const struct fl_node *node, fl_index index)
+{
+    return node->raft && index <= node->status.commit ? fl_raft_term_at(node->raft, index) : 0;
+}
+
+/* A leader has confirmed a read at this index and time. See Q5. */
+static void take_read_time(struct fl__dispatcher *dispatcher, fl_index index, uint64_t time_us)
+{
+    struct fl__queries *queries = &dispatcher->queries;
+    if (time_us > queries->time_us && committed_term(dispatcher->node, index) == queries->clock_term)
         queries->time_us = time_us;
 }
 
@@ -151,9 +171,11 @@ static void take_clocks(struct fl__dispatcher *dispatcher)
     struct fl__queries *queries = &dispatcher->queries;
     struct fl_node *node = dispatcher->node;
     const struct fl__currency currency = fl__reads_currency(node);
-    fl__queries_note_applied(dispatcher, node->applier.applied, node->applier.time_us);
-    fl__queries_note_applied(dispatcher, 0, currency.time_us);
-    queries->wall_offset_us = fl__wall_at(&node->wall, node->applier.applied);
+    struct fl_entry last = {.index = node->applier.applied, .time_us = node->applier.time_us};
+    last.term = committed_term(node, last.index);
+    last.wall_us = last.time_us + (uint64_t)fl__wall_at(&node->wall, last.index);
+    fl__queries_note_applied(dispatcher, &last);
+    take_read_time(dispatcher, currency.index, currency.time_us);
     if (currency.time_us == 0)
         return;
     queries->was_current = true;
@@ -164,9 +186,10 @@ static void take_clocks(struct fl__dispatcher *dispatcher)
 /* A snapshot may have taken the state beyond the read's index and time. */
 void fl__queries_note_confirmed(struct fl__dispatcher *dispatcher, const struct fl_request *request)
 {
-    fl__queries_note_applied(dispatcher, request->index, request->time_us);
-    if (dispatcher->node)
-        take_clocks(dispatcher);
+    if (!dispatcher->node)
+        return;
+    take_clocks(dispatcher);
+    take_read_time(dispatcher, request->index, request->time_us);
 }
 
 /* A strict member's replay is checked only once it has passed the last digest that it has agreed with. */

@@ -10,7 +10,9 @@
  *   Q3  The age of a state counts from a moment at which the node asked for a read that was then confirmed.
  *       A heartbeat would not do: it may be late, or come from a leader that was deposed.
  *   Q4  No read gets another outcome because it shares a pack. Results are delivered between the callbacks,
- *       and queries that fail together run again one at a time. */
+ *       and queries that fail together run again one at a time.
+ *   Q5  A query has the time and date of the leader that wrote the state's last entry. An earlier leader's
+ *       clock may have been further ahead, and would show the new leader's leases as expired. */
 #ifndef FL_REPLICA_QUERIES_H
 #define FL_REPLICA_QUERIES_H
 
@@ -27,6 +29,8 @@ struct fl__queries {
     /* Under the lock. */
     bool is_visible;
     fl_index least_applied;  /* See Q1. 0: the log was empty, and the member has not been ready yet. */
+    fl_index clock_index;    /* The last entry that the state has had. */
+    fl_term clock_term;      /* The term of that entry. */
     uint64_t time_us;        /* The log's clock, as far as the state is known to have reached it. */
     int64_t wall_offset_us;  /* From that clock to the date. */
     bool was_current;        /* In this process. */
@@ -42,8 +46,8 @@ bool fl__queries_work(struct fl__dispatcher *dispatcher);
 /* With the lock: whether fl__queries_work() would run any. */
 bool fl__queries_are_due(struct fl__dispatcher *dispatcher);
 
-/* Any actor, with the lock: the state has this entry, and the log's clock has reached this time. */
-void fl__queries_note_applied(struct fl__dispatcher *dispatcher, fl_index index, uint64_t time_us);
+/* Any actor, with the lock: the state has this entry. */
+void fl__queries_note_applied(struct fl__dispatcher *dispatcher, const struct fl_entry *entry);
 /* The engine, with the lock: the node has confirmed this read. */
 void fl__queries_note_confirmed(struct fl__dispatcher *dispatcher, const struct fl_request *request);
 /* The engine, with the lock, after it has set outbox.node_error. True: the applier must be woken. */

@@ -251,6 +251,7 @@ static void read_clocks(const struct fl__frame *frame)
     reopen(&out, FL__FRAME_CLOCKS, &other);
     fl_assert(fl__frame_get_clocks(&other, &again) == FL_OK);
     fl_assert(clocks.time_us == again.time_us && clocks.wall_us == again.wall_us);
+    fl_assert(clocks.sample_term == again.sample_term && clocks.sample_us == again.sample_us);
     fl__buffer_release(&out);
 }
 

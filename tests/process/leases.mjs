@@ -1,5 +1,5 @@
 // leases.mjs BINARY [--port PORT] - `--reads lease` with real processes: a leader that is stopped, moved or killed
-// answers no stale read, and its successor gets a lease.
+// answers no stale read, and its successor gets a lease. A stopped follower does not make keys live longer.
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,6 +10,8 @@ import { Cluster } from './cluster.mjs';
 import { connect } from './connect.mjs';
 import { DESPITE_ERRORS, until } from './until.mjs';
 
+const PAUSE_MS = 11_000;
+const LONG_MS = 3_600_000;
 const [binary, ...options] = process.argv.slice(2);
 const port = options[0] === '--port' ? Number(options[1]) : 21800;
 const directory = await mkdtemp(join(tmpdir(), 'fairlead-leases-'));
@@ -92,12 +94,23 @@ async function testTransfer() {
   await expectFresh(leader.client.get('key'), 'after the transfer');
 }
 
+// A follower is stopped for longer than it remembers heartbeats, and reads old ones just before the election.
 async function testKilledLeader() {
   const leader = await awaitLease(nodes);
   await write(leader, 'before the kill');
+  const askedAt = performance.now();
+  await leader.client.set('long', 'value', 'PX', LONG_MS);
+  stopped = await info(othersOf(leader)[0], 'process_id');
+  process.kill(stopped, 'SIGSTOP');
+  await sleep(PAUSE_MS);
   process.kill(await info(leader, 'process_id'), 'SIGKILL');
+  process.kill(stopped, 'SIGCONT');
+  stopped = 0;
   const next = await awaitLease(othersOf(leader));
   assert.equal(await until('a read succeeds', () => next.client.get('key'), DESPITE_ERRORS), 'before the kill');
+  await write(next, 'after the kill');
+  const aged = LONG_MS - await until('a read succeeds', () => next.client.pttl('long'), DESPITE_ERRORS);
+  assert.ok(aged > 0.75 * PAUSE_MS && 0.99 * aged < performance.now() - askedAt, `the key has aged by ${aged} ms`);
 }
 
 try {

@@ -119,6 +119,8 @@
  * CLOCKS goes ahead of a VOTE_REPLY, and to the leader with answers to its heartbeats (clock_sync.c).
  *     0  8  the log's clock, as the sender reckons it; 0: it cannot
  *     8  8  the sender's wall clock
+ *    16  8  the term of the leader whose clock the sender estimates
+ *    24  8  the highest time that this leader has sent it. Members before protocol 8 omit and ignore both
  *
  * Protocol 3 adds WANT and HAVE, for entries that a disk has lost: see repair.c. */
 #include "host/net/frame.h"
@@ -775,6 +777,8 @@ void fl__frame_put_clocks(struct fl__buffer *out, const struct fl__clocks *clock
     size_t begin = fl__frame_begin(out, FL__FRAME_CLOCKS);
     fl__buffer_number(out, clocks->time_us, 8);
     fl__buffer_number(out, clocks->wall_us, 8);
+    fl__buffer_number(out, clocks->sample_term, 8);
+    fl__buffer_number(out, clocks->sample_us, 8);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -783,5 +787,8 @@ int fl__frame_get_clocks(const struct fl__frame *frame, struct fl__clocks *out)
     struct fl__cursor cursor = fl__cursor_of(frame->meta, frame->meta_size);
     out->time_us = fl__cursor_number(&cursor, 8);
     out->wall_us = fl__cursor_number(&cursor, 8);
+    const bool has_sample = frame->meta_size > 16;
+    out->sample_term = has_sample ? fl__cursor_number(&cursor, 8) : 0;
+    out->sample_us = has_sample ? fl__cursor_number(&cursor, 8) : 0;
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }

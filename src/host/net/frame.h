@@ -239,7 +239,9 @@ FL_MUST_USE int fl__frame_get_progress(const struct fl__frame *frame, fl_index d
 struct fl__clocks {
     /* Its estimate of the log's clock; 0: it has heard no leader since its start. */
     uint64_t time_us;
-    uint64_t wall_us; /* Its own wall clock. */
+    uint64_t wall_us;    /* Its own wall clock. */
+    fl_term sample_term; /* The term of the leader whose clock it estimates; 0: unknown. */
+    uint64_t sample_us;  /* The highest time that this leader has sent it. */
 };
 void fl__frame_put_clocks(struct fl__buffer *out, const struct fl__clocks *clocks);
 FL_MUST_USE int fl__frame_get_clocks(const struct fl__frame *frame, struct fl__clocks *out);

@@ -12,6 +12,8 @@
  *     count: no two machines' seconds are quite the same. Those are the last ten seconds in which a leader
  *     was heard, however long ago that is. Nor does what earlier leaders told, once the present one has
  *     spoken: it may have begun late, and what is counted from its entries would end early.
+ *   - After a long silence, a heartbeat may be as old as the silence: a paused process reads it from a
+ *     buffer. So it lowers the estimate only by as much as two clocks can have drifted apart meanwhile.
  *   - The next leader begins where it and its voters reckon that the clock is: clock_quorum.c.
  *
  * At level 1 there is one clock for both. It continues by the monotonic clock too, and leans towards the wall
@@ -32,6 +34,8 @@
 #define SECOND_US ((uint64_t)1000000)
 #define LEAP_MAX_US (60 * SECOND_US)
 #define NEAR_US (60 * SECOND_US)
+#define SILENCE_US (FL__CLOCK_SECONDS * SECOND_US / 2)
+#define DRIFT_PARTS 100   /* Leases assume that clocks differ by at most one part in so many. */
 #define NOTHING INT64_MIN /* Was told in that second. */
 
 static uint64_t higher(uint64_t a, uint64_t b)
@@ -48,21 +52,26 @@ static int64_t *told_in(struct fl__clock *clock, uint64_t second)
 
 void fl__clock_turn(struct fl__clock *clock, fl_term term)
 {
-    clock->is_outdated |= term > clock->told_in;
     clock->told_in = higher(clock->told_in, term);
 }
 
 /* A leader's clock showed this, or more. */
 static void note(struct fl__clock *clock, fl_time_us now, uint64_t time_us)
 {
-    for (uint64_t k = 0; clock->is_outdated && k < FL__CLOCK_SECONDS; k++)
-        clock->told_us[k] = NOTHING;
-    clock->is_outdated = false;
+    const bool is_first = !clock->is_told || clock->sample_term != clock->told_in;
+    const uint64_t silence_us = !is_first && now > clock->sample_at ? now - clock->sample_at : 0;
+    const uint64_t least_us =
+        silence_us > SILENCE_US ? clock->sample_us + silence_us - silence_us / DRIFT_PARTS : 0;
+    if (is_first || time_us >= clock->sample_us) {
+        clock->sample_term = clock->told_in;
+        clock->sample_us = time_us;
+        clock->sample_at = now;
+    }
     uint64_t second = higher(now / SECOND_US, clock->told_second);
-    uint64_t passed = clock->is_told ? second - clock->told_second : FL__CLOCK_SECONDS;
+    uint64_t passed = is_first ? FL__CLOCK_SECONDS : second - clock->told_second;
     for (uint64_t k = 0; k < passed && k < FL__CLOCK_SECONDS; k++)
         *told_in(clock, second - k) = NOTHING;
-    int64_t ahead_us = (int64_t)(time_us - now), *told = told_in(clock, second);
+    int64_t ahead_us = (int64_t)(higher(time_us, least_us) - now), *told = told_in(clock, second);
     *told = ahead_us > *told ? ahead_us : *told;
     clock->told_second = second;
     clock->is_told = true;
@@ -134,6 +143,7 @@ uint64_t fl__clock_count(struct fl__clock *clock, fl_time_us now)
 {
     uint64_t time_us = fl__clock_look(clock, now);
     clock->last_us = time_us;
+    clock->sample_at = now; /* A leader's own reading is never late, so it ends no silence. */
     fl__clock_hear(clock, now, time_us);
     return time_us;
 }

@@ -18,9 +18,11 @@ struct fl__clock {
     int64_t told_us[FL__CLOCK_SECONDS];
     uint64_t told_second;
     bool is_told;
-    fl_term told_in;  /* The latest term in which a leader was heard. */
-    bool is_outdated; /* The samples are from earlier terms; the next one discards them. */
-    uint64_t led_us;  /* On a leader: the log's clock minus the monotonic clock. */
+    fl_term told_in;      /* The latest term in which a leader was heard. */
+    fl_term sample_term;  /* The term of the samples. The first sample of a later term discards them. */
+    uint64_t sample_us;   /* The highest sample, as the leader sent it. */
+    fl_time_us sample_at; /* When that sample arrived. */
+    uint64_t led_us;      /* On a leader: the log's clock minus the monotonic clock. */
     /* The single clock of level 1. */
     uint64_t time_us; /* The last reading, or time seen in the log. */
     fl_time_us at;    /* The monotonic time of that reading, if is_running. */

@@ -5,6 +5,9 @@
  *
  * The log's clock continues from the lower median of the estimates. An estimate lags rather than leads, and
  * only by a message delay. So the lower of two is nearly right, and a single one that is too high is ignored.
+ * An estimate does not count if another voter shows it to be outdated: if it is of an earlier leader's clock,
+ * or below a time that the last leader has sent.
+ *
  * If no voter has an estimate, because all have restarted, the clock advances by the least elapsed time that
  * any wall clock shows. Keys then live too long rather than too short.
  *
@@ -52,14 +55,30 @@ static uint64_t estimate_from_wall_clocks(const struct fl__clocks *told, uint32_
     return last_us + (passed_us > 0 ? (uint64_t)passed_us : 0);
 }
 
+/* The reading with the last leader's highest sample. All zero if some estimate does not name its term. */
+static struct fl__clocks find_newest(const struct fl__clocks *told, uint32_t count)
+{
+    struct fl__clocks newest = {0};
+    for (const struct fl__clocks *one = told; one < told + count; one++) {
+        if (one->time_us != 0 && one->sample_term == 0)
+            return (struct fl__clocks){0};
+        if (one->sample_term > newest.sample_term ||
+            (one->sample_term == newest.sample_term && one->sample_us > newest.sample_us))
+            newest = *one;
+    }
+    return newest;
+}
+
 uint64_t fl__clock_quorum_time(const struct fl__clocks *told, uint32_t count, uint64_t last_us,
                                int64_t ahead_us)
 {
     uint64_t reckoned[FL_MEMBERS_MAX];
     uint32_t known = 0;
     fl_assert(count > 0 && count <= FL_MEMBERS_MAX);
+    const struct fl__clocks newest = find_newest(told, count);
     for (uint32_t k = 0; k < count; k++)
-        if (told[k].time_us != 0)
+        if (told[k].time_us != 0 && told[k].sample_term >= newest.sample_term &&
+            told[k].time_us >= newest.sample_us)
             reckoned[known++] = told[k].time_us;
     sort(reckoned, known);
     uint64_t time_us =

@@ -57,7 +57,9 @@ uint64_t fl__clock_sync_wall(const struct fl_node *node)
 static struct fl__clocks read_own(const struct fl_node *node)
 {
     return (struct fl__clocks){.time_us = fl__clock_reckon(&node->clock, node->now),
-                               .wall_us = node->io->vtable->wall_clock_us(node->io)};
+                               .wall_us = node->io->vtable->wall_clock_us(node->io),
+                               .sample_term = node->clock.sample_term,
+                               .sample_us = node->clock.sample_us};
 }
 
 /* ------------------------------------------------------------------------------------ exchanging readings */

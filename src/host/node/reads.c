@@ -43,7 +43,6 @@ struct fl__reads {
     /* The own read. */
     bool is_wanted, is_asked, is_confirmed, is_ready;
     fl_ticket ticket;
-    fl_index index;
     struct fl__currency pending, currency; /* Of the read that is under way, and of the last one. */
 };
 
@@ -133,7 +132,7 @@ static void confirm_own(struct fl_node *node, const struct fl_read *read)
         return;
     if (read->outcome == FL_OK) {
         reads->is_confirmed = true;
-        reads->index = read->index;
+        reads->pending.index = read->index;
         reads->pending.time_us = read->stamp != 0 ? read->stamp : fl__node_time(node);
     } else {
         reads->is_asked = false;
@@ -176,7 +175,7 @@ void fl__reads_applied(struct fl_node *node)
         reads->expired_until = 0;
         answer(node, &reads->confirmed, request, FL_OK);
     }
-    if (reads->is_confirmed && reads->index <= node->applier.applied) {
+    if (reads->is_confirmed && reads->pending.index <= node->applier.applied) {
         reads->is_confirmed = reads->is_asked = reads->is_wanted = false;
         reads->is_ready = true;
         reads->currency = reads->pending;

@@ -37,6 +37,7 @@ bool fl__reads_holds(const struct fl_node *node, const struct fl_request *reques
 struct fl__currency {
     fl_time_us at;
     uint64_t time_us; /* The log's clock soon after; 0: the node has not been ready yet. */
+    fl_index index;   /* The read's. Its entry has the term of the leader that told the time. */
 };
 
 /* Repeats the node's own read, which renews its currency. */

@@ -297,6 +297,22 @@ TEST(test_the_date_of_a_sleeping_group_follows_the_wall_clocks)
     set_destroy(set);
 }
 
+TEST(test_a_paused_follower_does_not_set_the_clock_of_a_sleeping_group_back)
+{
+    enum { PAUSE_US = 30 * SET_SECOND };
+    for (fl_time_us phase_us = 0; phase_us < 8 * SET_SECOND; phase_us += SET_SECOND) {
+        struct group_set *set = start(3);
+        fl__world_advance(set->world, phase_us);
+        const uint64_t offset_us = fl__clock_sync_time(member_in(set, 0)->node) - fl__world_now(set->world);
+        fl__memory_pause(set->processes[1].io, fl__world_now(set->world) + PAUSE_US);
+        fl__world_advance(set->world, PAUSE_US - HEARTBEAT_US);
+        set_crash(&set->processes[0], FL__SURVIVES_ALL, 0);
+        const uint64_t time_us = fl__clock_sync_time(set_leader(set, 0)->node);
+        assert_in_range(offset_us + fl__world_now(set->world) - time_us, 0, SET_SECOND / 2);
+        set_destroy(set);
+    }
+}
+
 static void count_scrub(void *state, const struct fl_node_event *event)
 {
     ((struct set_member *)state)->picture += event->kind == FL_NODE_SCRUBBED;

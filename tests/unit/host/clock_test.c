@@ -76,6 +76,30 @@ TEST(test_what_was_told_ten_seconds_before_does_not_count)
     assert_true(ahead > 0 && ahead <= 11000);
 }
 
+TEST(test_heartbeats_that_waited_in_a_buffer_lower_the_estimate_only_by_drift)
+{
+    for (uint64_t pause = SECOND; pause < 2 * MINUTE; pause += SECOND)
+        for (uint64_t buffered = SECOND; buffered <= pause; buffered *= 2) {
+            struct fl__clock clock = {0};
+            fl__clock_hear(&clock, 0, NOON);
+            for (uint64_t sent = SECOND / 2; sent <= buffered; sent += SECOND / 2)
+                fl__clock_hear(&clock, pause, NOON + sent);
+            assert_in_range(fl__clock_reckon(&clock, pause), NOON + pause - pause / 100, NOON + pause);
+        }
+}
+
+/* The leader's clock is slow by one percent. Then it stands still for a minute, in a group that sleeps. */
+TEST(test_silences_do_not_keep_the_estimate_ahead_of_the_leader)
+{
+    struct fl__clock clock = {0};
+    fl__clock_hear(&clock, 0, NOON);
+    fl__clock_hear(&clock, 100 * MINUTE, NOON + 99 * MINUTE);
+    assert_int_equal(fl__clock_reckon(&clock, 100 * MINUTE), NOON + 99 * MINUTE);
+    for (uint64_t passed = 0; passed <= 16 * SECOND; passed += 8 * SECOND)
+        fl__clock_hear(&clock, 101 * MINUTE + passed, NOON + 99 * MINUTE + passed);
+    assert_int_equal(fl__clock_reckon(&clock, 102 * MINUTE), NOON + 100 * MINUTE);
+}
+
 TEST(test_a_leader_counts_what_passes_and_never_falls_behind_its_log)
 {
     struct fl__clock clock = {0};
@@ -118,6 +142,19 @@ TEST(test_a_new_leader_begins_at_the_lower_median_of_what_is_reckoned)
     assert_int_equal(agree_time(three, 3, 7, 0), 400);
     assert_int_equal(agree_time(some, 3, 7, 0), 400);
     assert_int_equal(agree_time(three, 3, 450, 0), 450);
+}
+
+TEST(test_outdated_estimates_do_not_count)
+{
+    const struct fl__clocks right = {.time_us = 500, .sample_term = 2, .sample_us = 480},
+                            near = {.time_us = 490, .sample_term = 2, .sample_us = 90},
+                            paused = {.time_us = 100, .sample_term = 2, .sample_us = 90},
+                            earlier = {.time_us = 900, .sample_term = 1, .sample_us = 800},
+                            older_version = {.time_us = 500};
+    assert_int_equal(fl__clock_quorum_time((struct fl__clocks[]){paused, right}, 2, 7, 0), 500);
+    assert_int_equal(fl__clock_quorum_time((struct fl__clocks[]){right, near}, 2, 7, 0), 490);
+    assert_int_equal(fl__clock_quorum_time((struct fl__clocks[]){earlier, right, earlier}, 3, 7, 0), 500);
+    assert_int_equal(fl__clock_quorum_time((struct fl__clocks[]){earlier, older_version}, 2, 7, 0), 500);
 }
 
 TEST(test_where_nobody_can_reckon_the_least_that_wall_clocks_say_passes)

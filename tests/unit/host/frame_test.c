@@ -324,7 +324,8 @@ static void test_forwarded_commands_read_in_their_order(void **state)
 
 static void test_clocks_read_as_they_were_written(void **state)
 {
-    const struct fl__clocks sent = {.time_us = 0, .wall_us = 1700000000000000u};
+    const struct fl__clocks sent = {
+        .time_us = 0, .wall_us = 1700000000000000u, .sample_term = 7, .sample_us = 9};
     struct fl__clocks got;
     struct fl__buffer out = {0};
     struct fl__frame frame;
@@ -333,7 +334,10 @@ static void test_clocks_read_as_they_were_written(void **state)
     assert_int_equal(fl__frame_open(out.data, out.size, &frame), FL_OK);
     assert_int_equal(frame.kind, FL__FRAME_CLOCKS);
     assert_int_equal(fl__frame_get_clocks(&frame, &got), FL_OK);
-    assert_true(got.time_us == sent.time_us && got.wall_us == sent.wall_us);
+    assert_memory_equal(&got, &sent, sizeof sent);
+    frame.meta_size = 16; /* As before protocol 8. */
+    assert_int_equal(fl__frame_get_clocks(&frame, &got), FL_OK);
+    assert_true(got.wall_us == sent.wall_us && got.sample_term == 0 && got.sample_us == 0);
     frame.meta_size--;
     assert_int_equal(fl__frame_get_clocks(&frame, &got), FL_EMESSAGE);
     fl__buffer_release(&out);

@@ -184,6 +184,29 @@ TEST(test_after_all_were_off_as_much_has_passed_as_each_clock_of_a_majority_says
     free(book);
 }
 
+/* After a transfer, the follower has only old heartbeats of the last leader. */
+TEST(test_a_failover_after_the_pause_of_a_follower_loses_no_time)
+{
+    struct nodes nodes;
+    struct book *book = malloc(sizeof *book);
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        begin(&nodes, book, 3, seed);
+        const struct seen before = *write_one(&nodes);
+        const uint32_t first = nodes_await_leader(&nodes), last = (first + seed % 2) % 3;
+        nodes_run(&nodes, NODES_SECOND);
+        fl__memory_pause(nodes.hosts[(first + 2) % 3].io, fl__world_now(nodes.world) + 25 * NODES_SECOND);
+        if (last != first)
+            assert_int_equal(fl_node_transfer(nodes.hosts[first].node, nodes.hosts[last].name), FL_OK);
+        nodes_run(&nodes, 24 * NODES_SECOND);
+        assert_int_equal(nodes_status(&nodes, last).role, FL_LEADER);
+        nodes_crash(&nodes, last, FL__SURVIVES_ALL, 0);
+        nodes_run(&nodes, 5 * NODES_SECOND);
+        assert_counted(&before, write_one(&nodes));
+        nodes_end(&nodes);
+    }
+    free(book);
+}
+
 static void restart_knowing(struct nodes *nodes, uint32_t n, uint32_t level)
 {
     if (nodes->hosts[n].node)

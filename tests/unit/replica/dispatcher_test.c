@@ -266,6 +266,25 @@ TEST(test_the_clock_of_a_query_is_not_behind_a_snapshot)
     end();
 }
 
+/* The voters have restarted with a slow wall clock, and this member has not. */
+TEST(test_a_query_has_the_time_and_the_date_of_one_leader)
+{
+    struct fl__queries *queries = &world.dispatcher.queries;
+    const struct fl_entry first = {.index = 1, .term = 1, .time_us = 10, .wall_us = 100},
+                          second = {.index = 2, .term = 1, .time_us = 11, .wall_us = 101},
+                          third = {.index = 3, .term = 2, .time_us = 12, .wall_us = 121};
+    begin();
+    fl__queries_note_applied(&world.dispatcher, &first);
+    queries->time_us = 30; /* From a read. */
+    fl__queries_note_applied(&world.dispatcher, &second);
+    assert_int_equal(queries->time_us, 30);
+    fl__queries_note_applied(&world.dispatcher, &third);
+    fl__queries_note_applied(&world.dispatcher, &second); /* The node lags behind the applier. */
+    assert_int_equal(queries->time_us, third.time_us);
+    assert_int_equal(queries->wall_offset_us, third.wall_us - third.time_us);
+    end();
+}
+
 static void change_state(struct fl__dispatcher *dispatcher, void *owner)
 {
     (void)owner;
