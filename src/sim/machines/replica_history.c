@@ -132,6 +132,7 @@ struct fl__replica_call *fl__replica_call_begin(struct fl__replica_state *state,
     struct fl__replica_call *call = history->calls[history->call_count++] = fl__memory_take(sizeof *call);
     *call = (struct fl__replica_call){
         .first_call = state->first_call, .returned = history->returned, .is_read = is_read};
+    call->earlier_query = history->coordination.last_query;
     if (history->programs.has_new_commands && fl__chance_is(&history->chance, 500))
         call->version = state->program.version;
     return call;
@@ -198,6 +199,7 @@ static void note_first_application(struct fl__replica_state *state, uint32_t num
     require(state, !call->is_refused, "definite", "a command is applied after it got a definite error");
     require(state, number >= first->last_applied, "order",
             "a command is applied after a later one of its process");
+    fl__coordination_check_command(state, call, command);
     first->last_applied = number;
     call->is_applied = true;
     call->position = state->position;
@@ -572,6 +574,7 @@ void fl__replica_history_truncate(struct fl__replica_history *history, fl_index 
         history->positions[++history->returned].returned_at = fl__life_now(history->life);
     history->returned = history->position_count - 1;
     memset(history->coordination.leaders, 0, sizeof history->coordination.leaders);
+    history->coordination.last_query.term = 0;
 }
 
 void fl__replica_history_note_record(struct fl__replica_history *history, fl_index index, fl_index record)
