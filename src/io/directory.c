@@ -5,8 +5,18 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+void fl__process_fill_streams(void)
+{
+    for (int stream = 0; stream <= STDERR_FILENO; stream++) {
+        const int filler = fcntl(stream, F_GETFD) < 0 ? open("/dev/null", O_PATH | O_CLOEXEC) : -1;
+        if (filler > STDERR_FILENO) /* Another thread has taken the number. */
+            close(filler);
+    }
+}
+
 int fl__process_open(int base, const char *path, int flags)
 {
+    fl__process_fill_streams();
     return base == AT_FDCWD ? open(path, flags, 0640) : openat(base, path, flags, 0640);
 }
 

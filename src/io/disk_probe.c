@@ -73,14 +73,15 @@ static bool is_intact(struct fl__disk_probe *probe, int directory)
            (probe->snapshot == 0 || has_file(probe, directory, snapshot));
 }
 
+/* Some file systems, such as ramfs, report no sizes. */
 static bool has_room(struct fl__disk_probe *probe, int directory)
 {
     struct statvfs disk;
     errno = ENOSPC;
     const int result =
         engine_of(probe->io)->base ? fstatvfs(directory, &disk) : statvfs(probe->directory, &disk);
-    return (result == 0 &&
-            (uint64_t)disk.f_bavail * disk.f_frsize >= probe->segment_size / FIRST_FILE_PART) ||
+    return (result == 0 && (disk.f_blocks == 0 || (uint64_t)disk.f_bavail * disk.f_frsize >=
+                                                      probe->segment_size / FIRST_FILE_PART)) ||
            refuse(probe, "the next log file");
 }
 

@@ -45,6 +45,9 @@ void fl__sweep_begin(struct fl__sweep *sweep);
 bool fl__sweep_step(struct fl__sweep *sweep); /* One allocation, or one free(). False: the sweep has ended. */
 void fl__sweep_cancel(struct fl__sweep *sweep);
 
+/* Occupies the numbers of closed standard streams, before a descriptor is created. A file with such a number
+ * would receive the program's output, and libuv aborts when it closes one. Reads and writes still fail. */
+void fl__process_fill_streams(void);
 /* openat(), with mode 0640. It calls open() where it can, because the thread sanitizer sees only that. */
 int fl__process_open(int base, const char *path, int flags);
 /* opendir() for where there are other threads. The thread sanitizer sees no descriptor come from opendir().

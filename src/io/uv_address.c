@@ -1,14 +1,11 @@
 /* uv_address.c - addresses between text and the system's form. A name is looked up where it is needed: to
- * connect by libuv's threads, to listen at once. */
+ * connect on a worker's thread, to listen at once. */
 #include "engine.h"
 
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-const struct addrinfo fl__address_hints = {
-    .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
 
 /* libuv knows a zone by its interface's name alone. */
 static bool read_zone(const char *host, struct sockaddr_in6 *out)
@@ -29,17 +26,23 @@ bool fl__address_read(const char *host, uint16_t port, struct sockaddr_storage *
            (uv_ip6_addr(host, port, in6) == 0 && read_zone(host, in6));
 }
 
-int fl__address_error(int error)
+/* Unlike getaddrinfo(), libuv encodes international names. Without a callback it starts no thread, and uses
+ * the loop only to count the request. The engine's loop may belong to another thread. */
+int fl__address_resolve(const char *host, const char *port, struct addrinfo **out)
 {
-    switch (error) {
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+    uv_loop_t counter = {0};
+    uv_getaddrinfo_t request;
+    switch (uv_getaddrinfo(&counter, &request, NULL, host, port, &hints)) {
+    case 0:
+        *out = request.addrinfo;
+        return FL_OK;
     case UV_EAI_MEMORY:
     case UV_ENOMEM:
         return FL_ENOMEM;
     case UV_EMFILE:
     case UV_ENFILE:
         return FL_EMFILE;
-    case UV_EAI_CANCELED:
-        return FL_ECANCELED;
     default:
         return FL_ENAME;
     }

@@ -5,7 +5,9 @@
  * behind it. All have the same limit, so whoever began first is late first: the requests that connect are a
  * list in that order, with one alarm. */
 #include "engine.h"
+#include "process.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void try_next_address(struct connect_request *request, int error);
@@ -109,6 +111,7 @@ static void on_connected(uv_connect_t *connect, int status)
 static int connect_to(struct connect_request *request, const struct sockaddr *address)
 {
     struct engine *engine = request->base.engine;
+    fl__process_fill_streams();
     request->stream = fl__stream_create(engine);
     if (!request->stream)
         return FL_ENOMEM;
@@ -142,14 +145,20 @@ static void try_next_address(struct connect_request *request, int error)
     finish_connect(request, error);
 }
 
-static void on_resolved(uv_getaddrinfo_t *resolve, int status, struct addrinfo *addresses)
+static int64_t perform_lookup(struct file_request *lookup)
 {
-    struct connect_request *request = resolve->data;
-    request->addresses = request->next_address = addresses;
+    struct connect_request *request = lookup->data;
+    return fl__address_resolve(request->host, request->port, &request->addresses);
+}
+
+static void on_resolved(struct file_request *lookup, int result)
+{
+    struct connect_request *request = lookup->data;
+    request->next_address = request->addresses;
     if (request->is_canceled)
         finish_connect(request, FL_ECANCELED);
-    else if (status != 0)
-        finish_connect(request, fl__address_error(status));
+    else if (result != FL_OK)
+        finish_connect(request, result);
     else
         try_next_address(request, FL_ENAME);
 }
@@ -178,13 +187,11 @@ void fl__connect(struct fl_io *io, struct fl_io_op *op, const char *address)
             finish_connect(request, error);
         return;
     }
-    request->resolve.data = request;
-    const sigset_t before = fl__thread_block_signals(); /* The first lookup starts libuv's threads. */
-    int result = uv_getaddrinfo(&engine->loop, &request->resolve, on_resolved, host, address + port_at,
-                                &fl__address_hints);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (result != 0)
-        finish_connect(request, fl__address_error(result));
+    memcpy(request->host, host, sizeof host);
+    (void)snprintf(request->port, sizeof request->port, "%u", (unsigned)port);
+    request->lookup = (struct file_request){
+        .base.engine = engine, .perform = perform_lookup, .on_resolved = on_resolved, .data = request};
+    fl__file_work(&request->lookup);
 }
 
 void fl__connect_cancel(struct connect_request *request)
@@ -195,5 +202,5 @@ void fl__connect_cancel(struct connect_request *request)
     if (request->stream)
         fl__stream_abandon(request->stream); /* Ends the connecting. */
     else
-        (void)uv_cancel((uv_req_t *)&request->resolve); /* If that is too late, its result does not matter. */
+        fl__file_cancel(&request->lookup); /* If that is too late, its result does not matter. */
 }

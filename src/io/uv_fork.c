@@ -7,10 +7,12 @@
  * O_ASYNC, so that signal is never sent. The mark ends with the open file, so there is no table to keep in
  * step with close(), and fork() waits for no lock. */
 #include "engine.h"
+#include "process.h"
 
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #define MARK SIGCONT /* No program asks for this signal to learn of input. */
@@ -20,6 +22,7 @@ static struct {
     pthread_once_t once;
     atomic_uint begun, ended;
     atomic_int highest; /* No marked descriptor is higher. */
+    bool is_child;
 } forks = {.once = PTHREAD_ONCE_INIT};
 
 static void on_fork(void)
@@ -39,6 +42,21 @@ static void on_child(void)
             (void)close(descriptor);
     forks.highest = 0;
     forks.ended = forks.begun;
+    forks.is_child = true;
+    fl__process_fill_streams(); /* libuv's handler runs next, and creates a pipe. */
+}
+
+/* libuv's destructor runs after this one, and closes its pipe before exit() flushes the streams. A child that
+ * has closed its inherited descriptors may have files of its own under those two numbers. */
+__attribute__((destructor)) static void flush_streams(void)
+{
+    if (!forks.is_child)
+        return;
+#ifdef __GLIBC__
+    (void)fcloseall(); /* It only flushes, as exit() does. fflush() would wait for a thread in fgets(). */
+#else
+    (void)fflush(NULL);
+#endif
 }
 
 static void add_handlers(void)
@@ -48,6 +66,7 @@ static void add_handlers(void)
 
 void fl__fork_watch(void)
 {
+    fl__process_fill_streams();
     (void)pthread_once(&forks.once, add_handlers);
 }
 

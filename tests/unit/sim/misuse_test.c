@@ -467,7 +467,7 @@ static void daemonize(void)
     _exit(0);
 }
 
-/* The lookup starts the threads of libuv. */
+/* The lookup starts another thread. */
 static void wait_for_a_signal(struct scene *s)
 {
     struct fl_io_op op = {0};
