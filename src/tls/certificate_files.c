@@ -3,6 +3,7 @@
 
 #include "io/file_fingerprint.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -94,6 +95,24 @@ void fl__certificate_files_load(struct fl__certificate_files *files, struct fl__
                    "the certificate files change while they are read");
 }
 
+/* Only regular files are opened again: a pipe would wait for a writer. False: `out` has the reason. */
+static bool may_reopen(const char *path, bool is_asked, struct fl__certificate_load *out)
+{
+    struct stat status;
+    if (path == NULL)
+        return true;
+    const bool is_found = stat(path, &status) == 0;
+    if (is_found ? S_ISREG(status.st_mode) : errno != EACCES || is_asked)
+        return true;
+    *out = (struct fl__certificate_load){.is_hidden = !is_found};
+    (void)snprintf(out->report.text, sizeof out->report.text, "%.300s %s", path,
+                   is_found
+                       ? "is not a regular file, so it is not read again; make it one, or restart the process"
+                       : "is in a directory that this user may not search; grant that right, or restart "
+                         "the process after each renewal");
+    return false;
+}
+
 bool fl__certificate_files_look(struct fl__certificate_files *files, bool is_asked,
                                 struct fl__certificate_load *out)
 {
@@ -103,7 +122,11 @@ bool fl__certificate_files_look(struct fl__certificate_files *files, bool is_ask
     if (!is_news && !__atomic_load_n(&files->is_refused, __ATOMIC_RELAXED))
         return false;
     __atomic_store_n(&files->is_refused, true, __ATOMIC_RELAXED); /* Until the node's thread accepts them. */
-    fl__certificate_files_load(files, out);
+    const struct fl_tls_files *paths = &files->use.files;
+    files->seen = fingerprint(paths);
+    if (may_reopen(paths->certificate, is_asked, out) && may_reopen(paths->key, is_asked, out) &&
+        may_reopen(paths->ca, is_asked, out))
+        fl__certificate_files_load(files, out);
     out->is_retry = !is_news;
     return true;
 }
@@ -194,6 +217,12 @@ bool fl__certificate_files_accept(struct fl__certificate_files *files,
 {
     const struct fl_tls_files *paths = &files->use.files;
     char refusal[sizeof files->refusal];
+    if (load->is_hidden) {
+        if (!load->is_retry)
+            say(files, FL_LOG_WARN, "cannot check the certificate files for a renewal: %s",
+                load->report.text);
+        return false;
+    }
     find_refusal(files, load, refusal, sizeof refusal);
     __atomic_store_n(&files->is_refused, refusal[0] != '\0', __ATOMIC_RELAXED);
     if (refusal[0] == '\0') {

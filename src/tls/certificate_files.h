@@ -43,6 +43,7 @@ struct fl__certificate_load {
     struct fl__certificate certificate;
     struct fl_error_report report; /* With a text: the files cannot be read, and there are no keys. */
     bool is_retry;                 /* Nothing has changed, and nobody has asked. */
+    bool is_hidden; /* The process may not look at a file, so it is unknown whether that has changed. */
 };
 
 /* These two wait for the disk. The second loads the files only if they have changed or were refused, or if

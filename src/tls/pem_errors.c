@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define READ_SIZE 65536 /* Only this much of a file is examined. */
 
@@ -46,6 +47,9 @@ static const char *diagnose(const char *text, size_t size, bool is_key)
 const char *fl__tls_pem_error(const char *path, bool is_key)
 {
     char text[READ_SIZE];
+    struct stat status;
+    if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode)) /* A second open would wait for a writer. */
+        return NULL;
     FILE *file = fopen(path, "re");
     if (!file)
         return strerror(errno);

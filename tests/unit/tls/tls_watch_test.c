@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define MEMBER(name) name, .signer = ca, .names = ISSUER_URI "/member/" name
 #define OTHER_CLUSTER "URI:fairlead://ffffffffffffffffffffffffffffffff/member/n0"
@@ -131,6 +132,35 @@ TEST(test_relative_paths_stay_valid_when_the_program_changes_its_directory)
     assert_int_equal(watch(&files), FL_EINVAL);
     assert_int_equal(chdir("/"), 0);
     replace(ISSUE(MEMBER("n0"), .same_key = first));
+    AWAIT(has_said("reloaded"));
+    end();
+}
+
+TEST(test_a_renewal_does_not_wait_for_a_key_in_a_pipe)
+{
+    begin(50);
+    assert_int_equal(unlink(files.key), 0);
+    assert_int_equal(mkfifo(files.key, 0600), 0);
+    assert_int_equal(watch(&files), FL_OK);
+    replace(ISSUE(MEMBER("n0"), .same_key = first));
+    AWAIT(has_said("is not a regular file"));
+    assert_int_equal(rename(KEY(first), files.key), 0);
+    AWAIT(has_said("reloaded"));
+    end();
+}
+
+TEST(test_files_that_the_process_may_no_longer_see_are_not_reported_as_new)
+{
+    const uid_t user = geteuid();
+    begin(50);
+    assert_int_equal(watch(&files), FL_OK);
+    assert_int_equal(chmod(issuer->directory, 0), 0);
+    assert_int_equal(seteuid(user == 0 ? 65534 : user), 0);
+    AWAIT(has_said("certificate files"));
+    assert_true(has_said("cannot check") && !has_said("rejected"));
+    assert_string_equal(tls->vtable->certificate_refusal(tls), "");
+    assert_int_equal(seteuid(user), 0);
+    assert_int_equal(chmod(issuer->directory, 0700), 0);
     AWAIT(has_said("reloaded"));
     end();
 }
