@@ -434,7 +434,7 @@ if(TARGET fl_tls AND TARGET fairlead_static)
     add_library(fairlead_tls_shared SHARED ${tls_objects})
     foreach(kind static shared)
         set_target_properties(fairlead_tls_${kind} PROPERTIES OUTPUT_NAME fairlead-tls LINKER_LANGUAGE C)
-        target_link_libraries(fairlead_tls_${kind} PUBLIC fairlead_${kind} PRIVATE PkgConfig::openssl)
+        target_link_libraries(fairlead_tls_${kind} PUBLIC fairlead_${kind} PRIVATE PkgConfig::openssl ${CMAKE_DL_LIBS})
     endforeach()
     set_target_properties(fairlead_tls_static PROPERTIES EXPORT_NAME tls-static)
     set_target_properties(fairlead_tls_shared PROPERTIES EXPORT_NAME tls SOVERSION ${FL_ABI}

@@ -262,6 +262,8 @@ int fl__tls_keys_inspect(const struct fl_tls_keys *keys, const struct fl_tls_fil
     *out = (struct fl__tls_facts){.identity = keys->identity};
     if (!keys->chain)
         return FL_OK;
+    if (!fl__tls_gate_enter())
+        return FL_ENOMEM;
     (void)SSL_CTX_get0_chain_certs(keys->context, &inspection.sent);
     inspection.authorities = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(keys->context));
     STACK_OF(X509) *candidates = X509_chain_up_ref(keys->chain);
@@ -276,5 +278,6 @@ int fl__tls_keys_inspect(const struct fl_tls_keys *keys, const struct fl_tls_fil
     sk_X509_pop_free(inspection.authorities, X509_free);
     sk_X509_pop_free(candidates, X509_free);
     ERR_clear_error();
+    fl__tls_gate_leave();
     return result;
 }

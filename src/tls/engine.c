@@ -321,7 +321,11 @@ static bool identify(struct fl_io *io, struct fl_io_stream *stream, struct fl_io
 static bool identify_user(struct fl_io *io, struct fl_io_stream *stream, struct fl_io_user *out)
 {
     (void)io;
-    return stream->is_identified && fl__tls_user_name(SSL_get0_peer_certificate(stream->ssl), out);
+    if (!stream->is_identified || !fl__tls_gate_enter())
+        return false;
+    const bool has_name = fl__tls_user_name(SSL_get0_peer_certificate(stream->ssl), out);
+    fl__tls_gate_leave();
+    return has_name;
 }
 
 static bool requires_certificates(struct fl_io *io)

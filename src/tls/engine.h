@@ -6,6 +6,7 @@
 #ifndef FAIRLEAD_TLS_ENGINE_H
 #define FAIRLEAD_TLS_ENGINE_H
 
+#include "gate.h"
 #include "tls.h"
 
 #include <openssl/ssl.h>
@@ -20,6 +21,7 @@ struct fl_tls_keys {
     SSL_CTX *context;
     struct fl_io_identity identity;
     STACK_OF(X509) * chain; /* The own certificate and its issuers, as far as the files have them; or NULL. */
+    uint64_t expires_s;     /* Of the own certificate, if there is one. */
     bool has_authority;     /* A file of CAs was loaded. */
     bool trusts_system;
     bool is_taken; /* By an engine. */

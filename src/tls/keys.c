@@ -158,6 +158,7 @@ static X509 *find_leaf(const STACK_OF(X509) * certificates, const EVP_PKEY *key)
  * cross-signatures. */
 static bool use_certificates(struct fl_tls_keys *keys, X509 *leaf, EVP_PKEY *key, STACK_OF(X509) * all)
 {
+    keys->expires_s = fl__tls_expiry_of(leaf);
     const int flags = X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP;
     STACK_OF(X509) *sent = fl__tls_chain_build(leaf, all);
     STACK_OF(X509) *candidates = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(keys->context));
@@ -285,11 +286,16 @@ int fl_tls_keys_load(struct fl_tls_keys **out, const struct fl_tls_files *files,
     report = report ? report : &(struct fl_error_report){0};
     *out = NULL;
     *report = (struct fl_error_report){0};
+    if (!fl__tls_gate_enter()) {
+        (void)snprintf(report->text, sizeof report->text, "OpenSSL has been cleaned up, as at an exit");
+        return report->error = FL_EINVAL;
+    }
     if (files->certificate && !files->key)
         report->error =
             refuse(report->text, "the certificate", files->certificate, "no key is given", KEY_ADVICE);
     else
         report->error = load_keys(out, files, report->text);
+    fl__tls_gate_leave();
     return report->error;
 }
 
@@ -298,8 +304,11 @@ void fl_tls_keys_release(struct fl_tls_keys *keys)
     if (!keys)
         return;
     fl_require(!keys->is_taken, "an engine has taken these keys, and frees them itself");
-    sk_X509_pop_free(keys->chain, X509_free);
-    SSL_CTX_free(keys->context);
+    if (fl__tls_gate_enter()) {
+        sk_X509_pop_free(keys->chain, X509_free);
+        SSL_CTX_free(keys->context);
+        fl__tls_gate_leave();
+    }
     free(keys);
 }
 
@@ -312,5 +321,5 @@ const struct fl_io_identity *fl_tls_keys_identity(const struct fl_tls_keys *keys
 uint64_t fl_tls_keys_expiry(const struct fl_tls_keys *keys)
 {
     fl_require_arguments(keys);
-    return keys->chain ? fl__tls_expiry_of(sk_X509_value(keys->chain, 0)) : UINT64_MAX;
+    return keys->chain ? keys->expires_s : UINT64_MAX;
 }

@@ -1,6 +1,7 @@
 /* replica.c - fl_replica_use_tls(): lets a replica create its encrypting engine. */
 #include <fairlead/tls.h>
 
+#include "gate.h"
 #include "replica/tls_hooks.h"
 
 #include <stdio.h>
@@ -44,10 +45,16 @@ static int create(struct fl_io **out, struct fl_io *below, const struct fl_repli
                                                        .context = calls->context});
 }
 
+static void destroy(struct fl_io *io)
+{
+    fl_tls_destroy(io);
+    fl__tls_gate_release_thread();
+}
+
 void fl_replica_use_tls(struct fl_replica_options *options, const char *certificate, const char *key,
                         const char *ca)
 {
-    static const struct fl__replica_tls hooks = {.create = create, .destroy = fl_tls_destroy};
+    static const struct fl__replica_tls hooks = {.create = create, .destroy = destroy};
     fl_require_arguments(options);
     options->tls = &hooks;
     options->tls_certificate = certificate;

@@ -84,8 +84,12 @@ static bool encrypt(struct fl_io_stream *stream, const uint8_t *data, size_t siz
     size_t written;
     if (!stream->ssl)
         return fl__tls_bytes_put(&stream->out[stream->filling], data, size);
+    if (!fl__tls_gate_enter())
+        return false;
     ERR_clear_error();
-    return SSL_write_ex(stream->ssl, data, size, &written) == 1 && written == size;
+    const bool is_written = SSL_write_ex(stream->ssl, data, size, &written) == 1 && written == size;
+    fl__tls_gate_leave();
+    return is_written;
 }
 
 /* False: there is no memory, or the connection is broken. */
@@ -100,8 +104,10 @@ static bool fill(struct fl_io_stream *stream)
     }
     if (stream->is_shut && !stream->next && !stream->said_end) {
         stream->said_end = true;
-        if (stream->ssl)
+        if (stream->ssl && fl__tls_gate_enter()) {
             (void)SSL_shutdown(stream->ssl);
+            fl__tls_gate_leave();
+        }
     }
     return true;
 }
@@ -250,11 +256,16 @@ static void answer_in_clear(struct fl_io_stream *stream)
  * close. Closing at once could reset the connection before the alert arrives. */
 static void refuse(struct fl_io_stream *stream)
 {
+    if (!fl__tls_gate_enter()) {
+        break_off(stream, FL_ECLOSED);
+        return;
+    }
     const struct fl__tls_failure failure = fl__tls_last_failure(stream->ssl);
     const char *why = failure.text;
     bool is_alert =
         ERR_GET_REASON(ERR_peek_error()) >= SSL_AD_REASON_OFFSET; /* The error is an alert from the peer. */
     ERR_clear_error();
+    fl__tls_gate_leave();
     if (why)
         fl__tls_log_refusal(stream, why);
     const struct fl_tls_options *options = &stream->tls->options;
@@ -289,6 +300,8 @@ static int64_t decrypt(struct fl_io_stream *stream, uint8_t *out, size_t size)
         return (int64_t)fl__tls_bytes_take(&stream->in, out, size);
     if (stream->is_read && has_read_all(stream))
         return 0;
+    if (!fl__tls_gate_enter())
+        return FL_EMESSAGE;
     stream->is_read = false;
     ERR_clear_error();
     while (total < size && !stream->is_read &&
@@ -296,9 +309,10 @@ static int64_t decrypt(struct fl_io_stream *stream, uint8_t *out, size_t size)
         total += taken;
         stream->is_read = has_read_all(stream);
     }
+    const int error = total > 0 ? SSL_ERROR_NONE : SSL_get_error(stream->ssl, 0);
+    fl__tls_gate_leave();
     if (total > 0)
         return (int64_t)total;
-    int error = SSL_get_error(stream->ssl, 0);
     return error == SSL_ERROR_ZERO_RETURN ? -1 : error == SSL_ERROR_WANT_READ ? 0 : FL_EMESSAGE;
 }
 
@@ -338,13 +352,16 @@ static void refill(struct fl_io_stream *stream)
 
 /* --------------------------------------------------------------------------------------------- handshakes */
 
-/* False: there is no memory. */
+/* False: there is no memory, or the process exits. */
 static bool begin_handshake(struct fl_io_stream *stream)
 {
+    if (!fl__tls_gate_enter())
+        return false;
     SSL *ssl = SSL_new(stream->tls->keys->context);
     BIO *bio = ssl ? BIO_new(stream->tls->method) : NULL;
     if (!bio) {
         SSL_free(ssl);
+        fl__tls_gate_leave();
         return false;
     }
     BIO_set_data(bio, stream);
@@ -367,6 +384,7 @@ static bool begin_handshake(struct fl_io_stream *stream)
         SSL_set_connect_state(ssl);
     else
         SSL_set_accept_state(ssl);
+    fl__tls_gate_leave();
     stream->ssl = ssl;
     stream->stage = FL__TLS_HANDSHAKE;
     fl__tls_limit(stream);
@@ -421,20 +439,25 @@ static void maybe_blank_plaintext(struct fl_io_stream *stream)
 
 static void advance_handshake(struct fl_io_stream *stream)
 {
+    if (!fl__tls_gate_enter()) {
+        break_off(stream, FL_ECLOSED);
+        return;
+    }
     const uint64_t written = BIO_number_written(SSL_get_rbio(stream->ssl));
     if (fl__tls_stream_is_abandoned(stream))
         fl__tls_bytes_empty(&stream->in);
     maybe_blank_plaintext(stream);
     ERR_clear_error();
-    int result = SSL_do_handshake(stream->ssl);
-    if (result == 1) {
-        const X509 *certificate = SSL_get0_peer_certificate(stream->ssl);
+    const int error = SSL_get_error(stream->ssl, SSL_do_handshake(stream->ssl));
+    const X509 *certificate = error == SSL_ERROR_NONE ? SSL_get0_peer_certificate(stream->ssl) : NULL;
+    if (certificate)
+        (void)fl__tls_identify(certificate, &stream->identity);
+    fl__tls_gate_leave();
+    if (error == SSL_ERROR_NONE) {
         stream->stage = FL__TLS_OPEN;
         stream->is_identified = certificate != NULL;
-        if (certificate)
-            (void)fl__tls_identify(certificate, &stream->identity);
         fl__tls_unlimit(stream);
-    } else if (SSL_get_error(stream->ssl, result) != SSL_ERROR_WANT_READ) {
+    } else if (error != SSL_ERROR_WANT_READ) {
         refuse(stream);
     } else if (stream->in_is_ended || stream->in_error != FL_OK) {
         /* The peer closed during the handshake. No data was exchanged, so none can be truncated. */
@@ -568,7 +591,10 @@ static void maybe_free(struct fl_io_stream *stream)
     if (stream->shutdown_op)
         fl__tls_complete(tls, stream->shutdown_op, FL_ECANCELED);
     fl__tls_complete(tls, stream->close_op, FL_OK);
-    SSL_free(stream->ssl);
+    if (fl__tls_gate_enter()) {
+        SSL_free(stream->ssl);
+        fl__tls_gate_leave();
+    }
     fl__tls_bytes_release(&stream->in);
     fl__tls_bytes_release(&stream->out[0]);
     fl__tls_bytes_release(&stream->out[1]);

@@ -5,6 +5,7 @@
  * certificate. The engine never blocks and has no thread: OpenSSL reads and writes only memory buffers. In
  * this layer, *authority* means certificate authority (CA).
  *
+ *   gate.c              keeps threads out of OpenSSL during fork(), and after its cleanup
  *   keys.c              loads a certificate, its key and the trusted CAs
  *   chain.c             the chain above a certificate, and facts about it
  *   choice.c            which of two certificates the Redis port shows

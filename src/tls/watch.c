@@ -31,6 +31,7 @@ static void *look(void *context)
 {
     struct fl__tls_watch *watch = context;
     watch->has_read = fl__certificate_files_look(&watch->files, false, &watch->load);
+    fl__tls_gate_release_thread();
     return NULL;
 }
 

@@ -2,10 +2,12 @@
 import signal
 import subprocess
 import sys
+from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 
-from support import PATIENCE, QUICK
+from support import PATIENCE, QUICK, program
 
 PORT = 24220
 HEAD = f"""
@@ -98,6 +100,32 @@ for _ in range(3):
     os.wait()
 """))
     assert (status, output) == (0, "1\n2\n3\n"), errors
+
+
+@pytest.mark.parametrize("closes", [True, False])
+def test_a_daemon_with_host_names_and_tls_forks_and_exits(
+        start: Callable[[str], subprocess.Popen[str]], tmp_path: Path, closes: bool) -> None:
+    program("tls", "init", "n1", "n2", "--dir", tmp_path / "keys")
+    for fork_count in (12, 0, 1):
+        status, _, _ = finish(start(f"""
+import atexit, ssl
+sys.stderr = open("errors", "w", buffering=1)
+os.closerange(0, 3)
+replicas = [fairlead.Replica(Counter, name, name, "n1=localhost:{PORT},n2=localhost:{PORT + 1}", **{QUICK!r},
+                             tls=fairlead.TLS(f"keys/{{name}}.crt", f"keys/{{name}}.key", "keys/ca.crt"))
+            for name in ("n1", "n2")]
+for k in range({fork_count}):
+    if os.fork() == 0:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations("keys/ca.crt")
+        sys.exit(0)
+    assert os.wait()[1] == 0
+    if k > 8:
+        replicas[k % 2].proxy.add()
+if not {closes}:  # The members then run during the exit, as they do if a method never returns.
+    atexit._clear()
+sys.exit(3)
+"""))
+        assert status == 3, (tmp_path / "errors").read_text()
 
 
 def test_a_child_can_open_a_replica_after_its_parent_has_closed_one(start):

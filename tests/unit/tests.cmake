@@ -9,7 +9,7 @@ set(slow_tests callbacks cli_tls explore node_sick_member node_snapshot playgrou
 set(long_tests cli_cluster live node node_change node_hold node_level node_resume node_retention node_snapshot_repair results web)
 # These mostly wait, for elections and time-outs.
 set(waiting_tests callbacks cli_accept cli_cluster cli_peer_join cli_tls coordination daemon direct io_names io_turn io_uv live names
-    hung_disk process_ends releases replica replica_threads results tls_watch web web_https)
+    hung_disk process_ends releases replica replica_threads results tls_daemon tls_watch web web_https)
 # These have threads, and run with the thread sanitizer too.
 set(threaded_tests callbacks cli_accept cli_cluster cli_leader cli_log_writer cli_notify cli_progress cli_survey coordination daemon direct explore_threads
     http hung_disk io_threads io_turn io_uv names process replica replica_threads results tls_watch web)
@@ -55,6 +55,8 @@ elseif(variant STREQUAL tsan)
     list(FILTER test_sources INCLUDE REGEX "/(${pattern})_test\\.c$")
 elseif(FL_SANITIZE) # The search goes through the same lines a million times. explore_threads_test runs them with the sanitizers.
     list(FILTER test_sources EXCLUDE REGEX "/explore_test\\.c$")
+    # A forked child may inherit a held lock of the sanitizer's allocator.
+    list(FILTER test_sources EXCLUDE REGEX "/tls_daemon_test\\.c$")
 endif()
 
 add_custom_target(unit-tests)
