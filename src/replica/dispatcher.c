@@ -99,7 +99,7 @@ void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl
         (void)snprintf(build->label + size, sizeof build->label - (size_t)size, "%s%08x", name ? " " : "",
                        (unsigned)code);
     dispatcher->timer.build =
-        code ? build->id : build->id + node->program_id + dispatcher->application.version;
+        code ? build->id : (build->id + node->program_id + dispatcher->application.version) << 1 | 1;
     dispatcher->trial = options->trial;
     node->build = build;
 }

@@ -165,7 +165,8 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
     const uint64_t time_us = fl__node_time(node);
     if (time_us < due_us)
         return due_us - time_us < WAIT_US_MAX ? due_us - time_us : WAIT_US_MAX;
-    const bool is_behind = node->applier.applied < timer->awaited && timer->awaited <= node->status.last;
+    const bool is_behind = (node->applier.applied < timer->awaited && timer->awaited <= node->status.last) ||
+                           node->applier.applied < fl__roster_skip_decided(&node->roster, UINT64_MAX);
     if (is_behind || fl__dispatcher_now(dispatcher) < timer->retry_at || !has_level(dispatcher))
         return PAUSE_US;
     const uint64_t build = fl__node_level(node) >= FL__LEVEL_RELEASES ? timer->build : 0;

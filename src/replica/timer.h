@@ -28,7 +28,7 @@ struct fl__timer_due {
 };
 
 struct fl__replica_timer {
-    uint64_t build; /* For T5: the option `build`, or else the executable. It is set before the open. */
+    uint64_t build; /* For T5: the option `build`, or else the executable. It is not 0. */
 
     /* The engine's. */
     struct fl_request request;

@@ -5,6 +5,7 @@
 #include "host/node/host.h"
 #include "host/node/level.h"
 #include "host/node/reads.h"
+#include "host/replication/batch.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/machines/replica_history.h"
@@ -225,6 +226,31 @@ void fl__coordination_check_timer_entry(struct fl__replica_history *history, con
         fl__life_fail(history->life, "timer", "timer: the leader writes timer's entries while none is due");
 }
 
+void fl__coordination_note_skip(struct fl__replica_history *history, const struct fl_batch *batch,
+                                uint32_t place)
+{
+    const struct fl_entry *entry = &batch->entries[place];
+    const struct fl_io_buffer bytes = fl__batch_command(batch, place);
+    struct fl__pack_head head;
+    if (!fl__pack_get_head(bytes.data, bytes.size, &head) || head.kind != FL__PACK_TIMER)
+        return;
+    history->coordination.skipped_until_us = entry->time_us;
+    if (head.build != 0)
+        history->coordination.timer_skip = *fl__roster_skip_of(&fl__batch_node(batch)->roster, entry->index);
+}
+
+static void check_suspension(const struct fl__replica_state *state)
+{
+    const struct fl__replica_history *history = state->history;
+    const struct fl__skip *skip = &history->coordination.timer_skip;
+    size_t next = history->position_count;
+    while (skip->index != 0 && history->positions[next - 1].index > skip->index)
+        next--;
+    if (next < history->position_count && !history->positions[next].call &&
+        history->positions[next].index > skip->decided && !history->programs.has_versions)
+        fl__replica_state_fail(state, "timer", "a skipped timer is appended again for the same state");
+}
+
 /* No timer() has run after the last position. So hiding later deadlines changes no entry that some member
  * has applied already. */
 bool fl__coordination_is_settled(struct fl__replica_state *state)
@@ -235,7 +261,10 @@ bool fl__coordination_is_settled(struct fl__replica_state *state)
     if (coordination->timers_end_us == UINT64_MAX)
         coordination->timers_end_us =
             history->positions[history->position_count - 1].time_us + LAST_TIMERS_US;
-    const bool has_deadline = coordination->has_timers && history->wrapper.next_timer(state) != UINT64_MAX;
+    check_suspension(state);
+    const uint64_t deadline_us = coordination->has_timers ? history->wrapper.next_timer(state) : UINT64_MAX;
+    const bool has_deadline = deadline_us != UINT64_MAX && (coordination->skipped_until_us == 0 ||
+                                                            deadline_us > coordination->skipped_until_us);
     if (!has_deadline && names_leader(state) && have_waiting_reads_run(state))
         return true;
     if (time - coordination->looked_at > LAG_MAX_US / 10) /* The members were busy meanwhile. */

@@ -4,6 +4,7 @@
  *   timer    timer() runs only when the deadline has passed, and moves that deadline. In peace each deadline
  *            fires, and few entries are written in vain. No timer's entry is below level 16. Each run is a
  *            position of the history, so the rule `result` checks that all members use the same entry.
+ *            After a skip from level 17 on, no new timer's entry runs before a command has.
  *   missed   When the applier sleeps, each waiting read has run on the state, unless that is hidden.
  *   visible  A local or waiting read sees no state that is quarantined, in doubt, or older than one that its
  *            process has shown or started with.
@@ -15,6 +16,7 @@
 #ifndef FL_SIM_MACHINES_REPLICA_COORDINATION_H
 #define FL_SIM_MACHINES_REPLICA_COORDINATION_H
 
+#include "host/node/roster.h"
 #include "replica/dispatcher.h"
 #include "sim/nodes/life.h"
 
@@ -36,8 +38,10 @@ struct fl__replica_coordination {
     struct fl__chance chance;
     uint32_t local_chance, wait_chance; /* Of a read, in a thousand. */
     bool has_timers;
-    uint64_t timers_end_us;    /* Later deadlines are hidden, so that a periodic timer lets the run end. */
-    uint32_t vain_timer_count; /* Timer's entries in peace since the last position. */
+    uint64_t timers_end_us;     /* Later deadlines are hidden, so that a periodic timer lets the run end. */
+    uint32_t vain_timer_count;  /* Timer's entries in peace since the last position. */
+    struct fl__skip timer_skip; /* The last skip of a timer's entry that names a build. */
+    uint64_t skipped_until_us;  /* A deadline up to this time may stay, because its timer was skipped. */
     fl_time_us lags_since, looked_at;
     struct fl__query_clocks last_query;
     struct {
@@ -83,6 +87,9 @@ bool fl__coordination_end_call(struct fl__replica_state *state, const struct fl_
 void fl__coordination_check_process(struct fl__replica_state *state);
 /* The log has this timer's entry. */
 void fl__coordination_check_timer_entry(struct fl__replica_history *history, const struct fl_entry *entry);
+/* This entry of the batch has no data, so it may be a skipped timer. */
+void fl__coordination_note_skip(struct fl__replica_history *history, const struct fl_batch *batch,
+                                uint32_t place);
 /* The members agree, and no call is open. Whether this member's timers and status have come to rest too. */
 bool fl__coordination_is_settled(struct fl__replica_state *state);
 

@@ -68,6 +68,8 @@ void fl__replica_log_follow(struct fl__sessions *sessions, struct fl__replica_hi
         if (entry->index != sessions->applied + 1)
             continue;
         mark_entry(sessions, history, entry);
+        if (!entry->data)
+            fl__coordination_note_skip(history, batch, place);
         fl__sessions_apply(sessions, &application, entry, fl__batch_command(batch, place), 0);
         const uint32_t member_count = place + 1 == batch->count ? fl__batch_members(batch, members) : 0;
         if (member_count > 0)

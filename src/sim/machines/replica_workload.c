@@ -2,6 +2,7 @@
 #include "sim/machines/replica_workload.h"
 
 #include "io/memory.h"
+#include "replica/timer.h"
 #include "sim/common/chance.h"
 #include "sim/common/history.h"
 
@@ -25,13 +26,15 @@ static uint64_t absorb(struct state *state, const struct fl_command *command)
     return hash;
 }
 
-/* Some commands cancel the deadline, or set one from at once to four seconds ahead. */
+/* Some commands cancel the deadline, make it invalid, or set one from at once to four seconds ahead. */
 static void apply(void *context, const struct fl_command *command, struct fl_output *result)
 {
     struct state *state = context;
     const uint64_t hash = absorb(state, command), choice = hash >> 32 & 63;
     if (choice < 12)
         state->deadline_us = choice == 0 ? 0 : command->time_us + ((uint64_t)1 << 2 * choice) - 4;
+    else if (choice == 12)
+        state->deadline_us = FL__DEADLINE_INVALID;
     (void)fl_output_write(result, state, (size_t)(hash >> 16 & 0xffff) % STATE_SIZE);
 }
 
