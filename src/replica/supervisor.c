@@ -101,7 +101,7 @@ bool fl__supervisor_refuses(struct fl__dispatcher *dispatcher, enum fl__callback
 }
 
 /* Saving and loading come again in each process, so a pause ends the loop of crashes. The last attempt
- * before a pause is delayed (C1 in crashes.c). Loading has one more attempt, so that one kill delays no start. */
+ * before a pause is delayed (C1 in crashes.c). Loading has one more attempt: one kill delays no start. */
 void fl__supervisor_note_crashes(struct fl__dispatcher *dispatcher, enum fl__callback callback,
                                  uint32_t count)
 {

@@ -8,7 +8,7 @@
  *
  *   C1  A replica repeats suspected work only when its process has outlived the earlier ones. A program that
  *       ends for a reason of its own does so during that delay, and leaves no mark.
- *   C2  A node that stops at an entry which the same build has applied before tries it again after a pause. */
+ *   C2  A node that stops at an entry which its build has applied before tries it again after a pause. */
 #include "host/replication/crashes.h"
 
 #include "host/node/host.h"

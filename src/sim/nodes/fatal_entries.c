@@ -7,7 +7,8 @@
  * A machine with batches calls fl_batch_fail() instead of dying. No node is immune then, and an entry stays
  * fatal once a leader has begun to skip it. So no state ever holds a skipped entry.
  *
- *   V16  No node dies a third time within one entry, unless the operator had it try again. */
+ *   V16  No node dies a third time within one entry, unless the operator had it try again, or its build has
+ *        been past that entry. */
 #include "sim/nodes/fatal_entries.h"
 
 #include "core/core.h"
@@ -115,7 +116,7 @@ static void die(struct fl__life_node *node, fl_index index)
     victim->deaths = victim->died_in == index && victim->id == id ? victim->deaths + 1 : 1;
     victim->died_in = index;
     victim->id = id;
-    if (victim->deaths > FL__DEATHS_MAX)
+    if (victim->deaths > FL__DEATHS_MAX && index > node->node->fatal.crashes->passed)
         fl__life_fail(node->life, "V16", "V16: a node dies a third time within one entry");
     victim->at_death = victim->record;
     victim->has_died = true;

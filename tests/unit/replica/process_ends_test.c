@@ -22,6 +22,7 @@ static struct place place;
 static struct fl_replica *replica;
 static enum callback slow;
 static bool is_fatal; /* The slow callback itself ends the process. */
+static bool may_stop;
 static atomic_int outcome;
 static atomic_bool has_passed_trial;
 static uint64_t counter;
@@ -75,7 +76,7 @@ static void tune(void *build, struct fl_node_options *node, struct fl_member_opt
 static void log_line(void *context, int level, const char *line)
 {
     (void)context, (void)level;
-    if (strstr(line, "has stopped at entry") || strstr(line, "does not call"))
+    if (!may_stop && (strstr(line, "has stopped at entry") || strstr(line, "does not call")))
         _exit(BLAMED);
     if (strstr(line, "before the work in which") && !is_fatal)
         outcome = DELAYED;
@@ -88,7 +89,7 @@ static void start(char build)
     static char name[2];
     const struct fl_replica_options options = {.directory = place.path,
                                                .name = "n0",
-                                               .members = "n0=127.0.0.1:24136",
+                                               .members = "n0=127.0.0.1:24315",
                                                .build = name,
                                                .log = log_line,
                                                .tune = tune,
@@ -119,7 +120,7 @@ static void take_snapshot(void *is_taken, struct fl_node *node)
 static void begin(bool has_snapshot)
 {
     place_make(&place);
-    is_fatal = false;
+    is_fatal = may_stop = false;
     start('A');
     assert_int_equal(fl_replica_write(replica, "+", 1, PATIENCE_US, NULL), FL_OK);
     for (bool is_taken = false; has_snapshot && !is_taken; usleep(50000))
@@ -170,6 +171,15 @@ static void restart_in_a_loop(char build, enum callback callback)
     expect_service(build);
 }
 
+static void crash_until_blamed(char build, enum callback callback)
+{
+    int result = IN_CALLBACK;
+    is_fatal = true;
+    for (int k = 0; k < 5 && result == IN_CALLBACK; k++)
+        result = run_child(build, callback, 0);
+    assert_int_equal(result, BLAMED);
+}
+
 TEST(test_a_restart_loop_blames_no_entry)
 {
     restart_in_a_loop('A', APPLY);
@@ -188,15 +198,21 @@ TEST(test_a_new_build_passes_its_trial_after_a_restart_loop)
     assert_true(has_passed_trial);
 }
 
+TEST(test_a_trial_goes_on_after_crashes_in_an_entry_that_its_build_has_applied)
+{
+    begin(false);
+    assert_int_equal(run_child('B', SAVE, 0), IN_CALLBACK);
+    crash_until_blamed('B', APPLY);
+    may_stop = true;
+    expect_service('B');
+    assert_true(has_passed_trial);
+}
+
 TEST(test_a_callback_that_ends_the_process_is_caught)
 {
     for (enum callback callback = APPLY; callback <= LOAD; callback++) {
-        int result = IN_CALLBACK;
         begin(callback == LOAD);
-        is_fatal = true;
-        for (int k = 0; k < 5 && result == IN_CALLBACK; k++)
-            result = run_child('A', callback, 0);
-        assert_int_equal(result, BLAMED);
+        crash_until_blamed('A', callback);
         expect_service('B');
     }
 }
