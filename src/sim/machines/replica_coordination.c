@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define CUT_OFF_TIMEOUTS 4 /* As fairlead/replica.h promises. */
+#define FAILING_QUERY_EVERY 16
 #define VAIN_TIMERS_MAX 8
 #define LAST_TIMERS_US FL__SECOND /* After the last command. */
 #define LAG_MAX_US (5 * FL__SECOND)
@@ -37,6 +38,8 @@ enum fl__call_kind fl__coordination_draw_read(struct fl__replica_history *histor
     if (fl__chance_is(&coordination->chance, coordination->wait_chance))
         call->awaited = history->position_count - 1 + fl__chance_octave(&coordination->chance, 1, 16);
     call->is_local = fl__chance_is(&coordination->chance, coordination->local_chance);
+    call->fails_in_query = history->result_loss_chance > 0 && history->life->fault_at != FL__NEVER &&
+                           history->call_count % FAILING_QUERY_EVERY == 0;
     if (call->is_local)
         call->returned = 0;
     return call->is_local ? FL__LOCAL_CALL : FL__READ_CALL;
@@ -121,7 +124,9 @@ void fl__coordination_check_query(struct fl__replica_state *state, struct fl__re
                                   const struct fl_command *query, bool must_wait)
 {
     struct fl__replica_observer *observer = &state->observer;
-    if (call->is_local || call->is_waiting)
+    /* A confirmed query runs again at once if another one in its pack has failed. */
+    const bool is_repeated = query->age_us == 0 && call->position == state->position;
+    if (call->is_local || (call->is_waiting && !is_repeated))
         check_unconfirmed(state, query->age_us);
     check_query_clocks(state, query);
     if (state->position > observer->least_position)
@@ -226,6 +231,13 @@ void fl__coordination_check_timer_entry(struct fl__replica_history *history, con
         fl__life_fail(history->life, "timer", "timer: the leader writes timer's entries while none is due");
 }
 
+bool fl__coordination_may_be_fatal(const struct fl__replica_history *history, const struct fl_entry *entry)
+{
+    struct fl__pack_head head;
+    return !history->coordination.has_timers || fl__mix64(history->life->plan.seed) % 4 == 0 ||
+           (fl__pack_get_head(entry->data, entry->size, &head) && head.kind == FL__PACK_TIMER);
+}
+
 void fl__coordination_note_skip(struct fl__replica_history *history, const struct fl_batch *batch,
                                 uint32_t place)
 {
@@ -234,6 +246,7 @@ void fl__coordination_note_skip(struct fl__replica_history *history, const struc
     struct fl__pack_head head;
     if (!fl__pack_get_head(bytes.data, bytes.size, &head) || head.kind != FL__PACK_TIMER)
         return;
+    history->coordination.timer_skip.index = 0;
     history->coordination.skipped_until_us = entry->time_us;
     if (head.build != 0)
         history->coordination.timer_skip = *fl__roster_skip_of(&fl__batch_node(batch)->roster, entry->index);
@@ -243,12 +256,14 @@ static void check_suspension(const struct fl__replica_state *state)
 {
     const struct fl__replica_history *history = state->history;
     const struct fl__skip *skip = &history->coordination.timer_skip;
-    size_t next = history->position_count;
-    while (skip->index != 0 && history->positions[next - 1].index > skip->index)
-        next--;
-    if (next < history->position_count && !history->positions[next].call &&
-        history->positions[next].index > skip->decided && !history->programs.has_versions)
-        fl__replica_state_fail(state, "timer", "a skipped timer is appended again for the same state");
+    const struct fl__replica_position *end = history->positions + history->position_count, *at = end;
+    while (skip->index != 0 && !history->programs.has_versions && at[-1].index > skip->index)
+        at--;
+    while (at < end && at->call && at->deadline_us == at[-1].deadline_us)
+        at++;
+    if (at < end && !at->call && at->index > skip->decided &&
+        at[-1].deadline_us <= history->coordination.skipped_until_us)
+        fl__replica_state_fail(state, "timer", "a skipped timer is appended again for the same deadline");
 }
 
 /* No timer() has run after the last position. So hiding later deadlines changes no entry that some member

@@ -44,12 +44,12 @@ static uint64_t hash_result(const void *data, size_t size)
 }
 
 static void add_position(struct fl__replica_history *history, const struct fl__replica_call *call,
-                         const struct fl_command *command)
+                         const struct fl_command *command, uint64_t deadline_us)
 {
     if (!FL__ARRAY_RESERVE(history->positions, history->position_capacity, history->position_count + 1, 256))
         fl_panic(__FILE__, __LINE__, "out of memory");
-    history->positions[history->position_count++] =
-        (struct fl__replica_position){.call = call, .index = command->index, .time_us = command->time_us};
+    history->positions[history->position_count++] = (struct fl__replica_position){
+        .call = call, .index = command->index, .time_us = command->time_us, .deadline_us = deadline_us};
     history->coordination.vain_timer_count = 0;
 }
 
@@ -138,11 +138,11 @@ struct fl__replica_call *fl__replica_call_begin(struct fl__replica_state *state,
     return call;
 }
 
-/* A member keeps all results of a pack, or none. */
+/* A member keeps all results of a pack, or none. A query fails by itself. */
 static bool may_lack_result(const struct fl__replica_history *history, const struct fl__replica_call *call)
 {
     if (call->is_read || !call->is_applied)
-        return false;
+        return call->is_applied && call->fails_in_query;
     const struct fl__replica_position *at = &history->positions[call->position];
     const fl_index index = at->index;
     while (at[-1].index == index)
@@ -167,7 +167,7 @@ void fl__replica_call_end(struct fl__replica_state *state, struct fl__replica_ca
     call->is_refused = outcome != FL_OK && outcome != FL_EUNKNOWN && outcome != FL_ENORESULT;
     require(state, !call->is_refused || !call->is_applied || call->is_read, "definite",
             "a command that was applied gets a definite error");
-    if (outcome == FL_ENORESULT)
+    if (outcome == FL_ENORESULT && !call->is_read)
         fl__mark(history->life->result, FL__MARK_RESULT_LOST);
     if (outcome != FL_OK)
         return;
@@ -204,7 +204,8 @@ static void note_first_application(struct fl__replica_state *state, uint32_t num
     call->is_applied = true;
     call->position = state->position;
     call->result_hash = result_hash;
-    add_position(history, call, command);
+    add_position(history, call, command,
+                 history->coordination.has_timers ? history->wrapper.next_timer(state) : UINT64_MAX);
 }
 
 static bool draws_failure(const struct fl__replica_state *state, uint32_t chance)
@@ -332,19 +333,25 @@ static bool run_query(struct fl__replica_state *state, const struct fl_command *
 
 static void query(void *context, const void *data, size_t size, struct fl_output *result)
 {
-    (void)data, (void)size;
+    const struct fl__replica_state *state = context;
+    (void)size;
     if (!run_query(context, fl_query_command(result), result))
         fl_output_not_yet(result);
+    else if (state->history->calls[fl__load32(data)]->fails_in_query)
+        fl_apply_fail(result, "the simulator fails this query");
 }
 
 static void query_pack(void *context, struct fl_pack *pack)
 {
+    const struct fl__replica_state *state = context;
     for (const struct fl_command *command; (command = fl_pack_next(pack));) {
         struct fl_output out = {.size_max = SIZE_MAX};
-        if (run_query(context, command, &out))
-            fl_pack_add_result(pack, out.bytes.data, out.bytes.size);
-        else
+        if (!run_query(context, command, &out))
             fl_pack_not_yet(pack);
+        else if (state->history->calls[fl__load32(command->data)]->fails_in_query)
+            fl_pack_fail(pack, "the simulator fails this query");
+        else
+            fl_pack_add_result(pack, out.bytes.data, out.bytes.size);
         fl__buffer_release(&out.bytes);
     }
 }
@@ -386,7 +393,7 @@ static bool timer(void *context, const struct fl_command *now)
     require(state, next_timer(state) > now->time_us, "timer", "timer() leaves a deadline that has passed");
     fl__prices_apply(state);
     if (++state->position == history->position_count)
-        add_position(history, NULL, now);
+        add_position(history, NULL, now, next_timer(state));
     require(state, history->positions[state->position].index == now->index, "result",
             "timer() runs at another entry than it did before: next_timer() depends on more than the state");
     fl__replica_state_compare(state);
@@ -563,7 +570,7 @@ void fl__replica_history_init(struct fl__replica_history *history, struct fl_sim
                                                .checksum = has_checksum ? checksum : NULL,
                                                .is_canonical = application->is_canonical,
                                                .version = application->version};
-    add_position(history, NULL, &(struct fl_command){0});
+    add_position(history, NULL, &(struct fl_command){0}, UINT64_MAX);
 }
 
 void fl__replica_history_truncate(struct fl__replica_history *history, fl_index index)

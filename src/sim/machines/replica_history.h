@@ -28,6 +28,7 @@ struct fl__replica_position {
     const struct fl__replica_call *call; /* NULL: timer() has run. */
     fl_index index;
     uint64_t time_us;
+    uint64_t deadline_us;   /* The state's, after it. */
     fl_time_us returned_at; /* When a call first returned this position or a later one. */
     fl_index record;        /* The entry with a digest of its result; 0: none has one. */
     uint64_t state_hash;    /* 0: no state was compared here yet. */
@@ -87,7 +88,7 @@ struct fl__replica_call {
     uint64_t result_hash;                  /* Of what the application wrote there. */
     struct fl__query_clocks earlier_query; /* The last one on any member before the call began. */
     bool is_read, is_of_peace, is_accepted, is_applied, is_applied_by_caller, is_done, is_refused;
-    bool is_local, is_waiting;
+    bool is_local, is_waiting, fails_in_query;
 };
 
 /* False: the application lacks a callback, and the run has failed. */

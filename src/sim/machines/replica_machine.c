@@ -506,7 +506,8 @@ static void on_batch(void *state, struct fl_batch *batch)
     for (uint32_t place = 0; life->fatal_entries && place < batch->count; place++) {
         struct fl_entry *entry = (struct fl_entry *)(uintptr_t)&batch->entries[place];
         const size_t size = entry->size;
-        if (!fl__fatal_entries_is_fatal(life, entry))
+        if (!fl__coordination_may_be_fatal(&process->run->history, entry) ||
+            !fl__fatal_entries_is_fatal(life, entry))
             continue;
         entry->size = 0;
         machine.apply_batch(state, batch);
