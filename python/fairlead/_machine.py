@@ -3,7 +3,6 @@ import collections
 import contextlib
 import functools
 import gc
-import inspect
 import logging
 import math
 import threading
@@ -15,7 +14,7 @@ from ._classes import Classes
 from ._determinism import Watch
 from ._errors import NotYet, RefusedError
 from ._first_state import FirstState
-from ._methods import Method, find_methods, find_timer_methods, read_only
+from ._methods import Method, find_methods, find_timer_methods, read_only, signature_of
 from ._records import StateError, cause_of
 from ._state import state_of
 from ._waiting import NO_LIMIT_US, TICKET_SIZE, OpenRead
@@ -80,12 +79,10 @@ class Machine:
         if not self.methods:
             raise TypeError(f"{cls.__qualname__} has no method with @fairlead.write or @fairlead.read")
         try:
-            inspect.signature(cls).bind(*args, **kwargs)
+            signature_of(cls).bind(None, *args, **kwargs)
         except TypeError as error:
             raise TypeError(f"{cls.__qualname__}(): {error}. Pass its arguments to Replica() as `args` and "
                             "`kwargs`, or give `python -m fairlead` a functools.partial of the class") from None
-        except ValueError:  # Its base is written in C, and has no signature.
-            pass
         self.state = state_of(cls, functools.partial(cls, *args, **kwargs), self._classes, log)
         if self.timer_methods:
             self._deadline_us()

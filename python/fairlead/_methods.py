@@ -1,6 +1,7 @@
 """The marks of methods, such as @write and @read."""
 import functools
 import inspect
+import types
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, TypeVar, cast, overload
 
@@ -41,6 +42,17 @@ def check_version(name: str, version: int) -> int:
     return version
 
 
+def signature_of(function: Any) -> inspect.Signature:
+    """The parameters with `self`, and without annotations, which inspect.signature() evaluates from Python 3.14 on."""
+    if isinstance(function, type):
+        steps = type(function).__call__, function.__new__, getattr(function, "__init__")
+        function = next(filter(inspect.isfunction, steps), object.__init__)
+    if inspect.isfunction(function) and not hasattr(function, "__signature__"):
+        bare = types.FunctionType(function.__code__, {}, None, function.__defaults__, function.__closure__)
+        bare.__kwdefaults__, function = function.__kwdefaults__, bare
+    return inspect.signature(function)
+
+
 def _is_ordinary(function: Callable[..., object], may_yield: bool) -> bool:
     inner = inspect.isfunction(function) and inspect.unwrap(function)
     return bool(inner) and not (inspect.iscoroutinefunction(inner) or inspect.isasyncgenfunction(inner) or
@@ -69,7 +81,7 @@ class Method(Generic[P, R]):
     def find_mismatch(self, args: Sequence[object], kwargs: dict[str, object]) -> str | None:
         """Why these arguments do not fit the method's parameters."""
         try:
-            inspect.signature(self.function, follow_wrapped=False).bind(None, *args, **kwargs)
+            signature_of(self.function).bind(None, *args, **kwargs)
             return None
         except TypeError as error:
             return str(error)
@@ -120,7 +132,7 @@ def timer(function: Callable[[S], None], /) -> Callable[[S], None]:
         _check_write(instance, function)
         return function(instance, *args, **kwargs)
 
-    vars(checked).update(_fairlead_mark="timer", __signature__=inspect.signature(function))
+    vars(checked).update(_fairlead_mark="timer", __signature__=signature_of(inspect.unwrap(function)))
     return checked
 
 

@@ -1,6 +1,5 @@
 """The proxy of a replicated object. It encodes calls and decodes outcomes, and a Connection carries their bytes."""
 import functools
-import inspect
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar, cast
 
 from . import _codec, _outcomes
@@ -43,7 +42,7 @@ class Call(Generic[P, R]):
         self._timeout_us = to_microseconds("timeout", timeout)
         self._shapes: set[tuple[object, ...]] = set()  # Of the arguments that fit the signature.
         self.__doc__ = method.__doc__
-        self.__signature__ = inspect.signature(method.function.__get__(self))
+        self.__wrapped__ = method.function.__get__(method)  # For inspect.signature().
 
     def _encode(self, args: tuple[object, ...], kwargs: dict[str, object]) -> bytes:
         shape = (len(args), *kwargs)

@@ -123,11 +123,11 @@ class Replica(Generic[T]):
         try:
             atexit.register(self._close_at_exit)
             connection = self._opened.result()
+            self._watcher = Watcher(connection, name)
+            self.proxy: T = make_proxy(cls, connection, timeout)
         except BaseException:
             self.close()
             raise
-        self._watcher = Watcher(connection, name)
-        self.proxy: T = make_proxy(cls, connection, timeout)
 
     def _forward_log(self, timeout_ms: int) -> None:
         for level, _, line in _native.take(self._lines, timeout_ms):

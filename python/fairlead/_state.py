@@ -21,7 +21,7 @@ from typing import Any
 from . import _codec
 from ._changes import ClassData, fingerprints
 from ._classes import Classes
-from ._methods import check_version
+from ._methods import check_version, signature_of
 from ._records import StateError, class_attributes, has_base_in_c, renamed_in
 
 CHECKSUM_VERSION = 1  # Of python/native/encode.c, and of what it is given.
@@ -174,7 +174,7 @@ class Converted(State):
         self._restored = code.co_names if code else ()  # Attributes that __setstate__() names, or that were tried.
         super().__init__(cls, construct, classes, log, self._restored)
         self._restored += tuple(self._local)
-        parameter = inspect.signature(cls.__setstate__).parameters.get("state_version") if code else None
+        parameter = signature_of(inspect.unwrap(cls.__setstate__)).parameters.get("state_version") if code else None
         self._takes_version = parameter is not None
         self._initial = self._fingerprints(self.instance)
         state = self.instance.__getstate__()
