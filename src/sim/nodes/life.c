@@ -18,7 +18,6 @@
 #include "sim/nodes/listed_cluster.h"
 #include "sim/nodes/listed_faults.h"
 #include "sim/nodes/neighbors.h"
-#include "sim/nodes/paused_follower.h"
 #include "sim/nodes/power.h"
 #include "sim/nodes/promises.h"
 #include "sim/nodes/sleeping_leader.h"
@@ -518,7 +517,8 @@ void fl__life_live(const struct fl_sim_options *options, const struct fl__life_p
     finish_upgrade(life);
     finish_rollout(life);
     fl__sleeping_leader_strike(life);
-    fl__paused_follower_strike(life);
+    if (tenant->strike_idle)
+        tenant->strike_idle(life);
     if (options->lasting_faults) {
         fl__availability_check(life);
         reunite(life);

@@ -16,6 +16,7 @@
 #include "sim/machines/on_disk_faults.h"
 #include "sim/nodes/group_process.h"
 #include "sim/nodes/power.h"
+#include "sim/service/paused_follower.h"
 #include "sim/service/repair_costs.h"
 #include "sim/service/service.h"
 
@@ -629,6 +630,7 @@ const struct fl__tenant fl__machine_tenant = {
     .gone = on_gone,
     .work = work,
     .rest = rest,
+    .strike_idle = fl__paused_follower_strike,
     .probe = probe,
     .probe_state = probe_state,
     .check_repairs = fl__repair_costs_check,

@@ -1,5 +1,5 @@
 /* paused_follower.c - see paused_follower.h. */
-#include "sim/nodes/paused_follower.h"
+#include "sim/service/paused_follower.h"
 
 #include "host/node/clock_sync.h"
 #include "host/node/host.h"
@@ -73,9 +73,8 @@ void fl__paused_follower_strike(struct fl_sim_life *life)
 {
     const struct fl__life_plan *plan = &life->plan;
     struct fl__chance chance = fl__chance_begin(~plan->seed, FL__STREAM_CLOCKS);
-    /* The clients of servers are never idle. */
-    if (!fl__chance_is(&chance, plan->has_replicas ? 500 : 100) || life->tenant->runs_servers ||
-        plan->count < 3 || plan->heartbeat_us < HEARTBEAT_MIN_US || plan->has_releases || life->is_hurt ||
+    if (!fl__chance_is(&chance, plan->has_replicas ? 500 : 100) || plan->count < 3 ||
+        plan->heartbeat_us < HEARTBEAT_MIN_US || plan->has_releases || life->is_hurt ||
         life->options->lasting_faults || (life->options->without & FAULTS) || fl__leases_are_unsafe(life))
         return;
     const bool restarts = fl__chance_is(&chance, 300);

@@ -5,8 +5,8 @@
  * other processes restart with slow wall clocks, so that the log's clock falls behind the follower's queries.
  *
  *   L91  If only the leader has ended, its successor's clock has not gone back by half of the pause. */
-#ifndef FL_SIM_NODES_PAUSED_FOLLOWER_H
-#define FL_SIM_NODES_PAUSED_FOLLOWER_H
+#ifndef FL_SIM_SERVICE_PAUSED_FOLLOWER_H
+#define FL_SIM_SERVICE_PAUSED_FOLLOWER_H
 
 struct fl_sim_life;
 
