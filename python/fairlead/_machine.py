@@ -23,8 +23,6 @@ CHECKED_READS_MAX = 20
 CHECKED_SIZE_MAX = 64 << 10  # Bytes.
 EMPTY_STATE_LEVEL = 2**32 - 1  # See fl_output_level().
 INVALID_DEADLINE = 2**64 - 2  # See src/replica/timer.h.
-LARGE_SIZE = 1 << 20  # Bytes of a snapshot.
-OWN_FROZEN_MAX = 1000  # Objects that the interpreter freezes by itself. With more, the program has called gc.freeze().
 Pack = list[tuple[bytes, int]]  # Each command, and its seed.
 # time_us, wall_us, index, lowest_version, restored_us, age_us and level.
 Entry = tuple[int, int, int, int, int, int, int]
@@ -42,16 +40,13 @@ def _command_of(entry: Entry, seed: int | None = None) -> _command.Command:
 
 
 @contextlib.contextmanager
-def _without_collections(size: int = 0) -> Iterator[None]:
+def _without_collections() -> Iterator[None]:
     """While a large state is saved or loaded, the garbage collector would take most of the time, and free nothing."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
-        if size > LARGE_SIZE and gc.get_freeze_count() < OWN_FROZEN_MAX:
-            gc.freeze()  # These two move all objects to the oldest generation, which saves two walks over the state.
-            gc.unfreeze()
         if was_enabled:
             gc.enable()
 
@@ -281,7 +276,7 @@ class Machine:
 
     def load(self, data: bytes) -> bool:
         try:
-            with _without_collections(len(data)):
+            with _without_collections():
                 self.state.load(data)
             self._size = len(data)
             return True
