@@ -101,12 +101,12 @@ bool fl__supervisor_refuses(struct fl__dispatcher *dispatcher, enum fl__callback
 }
 
 /* Saving and loading come again in each process, so a pause ends the loop of crashes. The last attempt
- * before a pause is delayed (C1 in crashes.c). Loading has one more attempt: one kill delays no start. */
+ * before a pause is delayed (C1 in crashes.c). The first end does not count, so one kill delays no start. */
 void fl__supervisor_note_crashes(struct fl__dispatcher *dispatcher, enum fl__callback callback,
                                  uint32_t count)
 {
     fl__say(&dispatcher->log, FL_LOG_WARN, "its previous process ended in %s", fl__callback_name(callback));
-    const uint32_t deaths = callback == FL__CALLBACK_LOAD ? count - 1 : count;
+    const uint32_t deaths = count - 1;
     if (deaths == 0 || callback < FL__CALLBACK_LOAD)
         return;
     if (deaths < FL__DEATHS_MAX) {

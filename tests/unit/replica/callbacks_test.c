@@ -168,7 +168,7 @@ TEST(test_a_callback_that_crashes_is_left_out_and_no_command_is_blamed)
     for (int n = 0; n < CLUSTERS; n++)
         faulty_stop(n);
     for (int callback = FL__CALLBACK_LOAD; callback < FL__CALLBACK_COUNT; callback++)
-        for (int k = 0; k < (callback == FL__CALLBACK_LOAD ? 3 : 2); k++)
+        for (int k = 0; k < 3; k++)
             crash_in(callback - 1, (enum fl__callback)callback);
     for (int callback = FL__CALLBACK_LOAD; callback < FL__CALLBACK_COUNT; callback++) {
         faulty[callback - 1].calls[callback] = 0;
