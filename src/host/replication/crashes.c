@@ -7,8 +7,7 @@
  * A mark does not show why the process ended. Two rules protect an entry from other causes (decision 135):
  *
  *   C1  A replica repeats suspected work only when its process has outlived the earlier ones. A program that
- *       ends for a reason of its own does so during that delay, and leaves no mark. Its first end in
- *       an entry raises no suspicion, or each kill of a busy member would delay its next start.
+ *       ends for a reason of its own does so during that delay, and leaves no mark.
  *   C2  A node that stops at an entry which its build has applied before tries it again after a pause. */
 #include "host/replication/crashes.h"
 
@@ -143,9 +142,6 @@ void fl__crashes_open(struct fl_node *node)
         crashes->avoids_prefetch = 1;
     } else if (mark & FL__MARK_BATCH) {
         crashes->alone_until = mark - FL__MARK_BATCH;
-    } else if (node->options.build && crashes->suspect_count == 0 &&
-               (mark & ~FL__MARK_SKIPPED) > crashes->alone_until) {
-        crashes->alone_until = mark & ~FL__MARK_SKIPPED; /* See C1. */
     } else if (mark != 0) {
         fl__crashes_add(crashes, mark);
         fl__say(&node->log, FL_LOG_WARN, "its previous process ended while applying entry %llu",

@@ -22,7 +22,7 @@ static struct place place;
 static struct fl_replica *replica;
 static enum callback slow;
 static bool is_fatal; /* The slow callback itself ends the process. */
-static bool may_stop, writes;
+static bool may_stop;
 static atomic_int outcome;
 static atomic_bool has_passed_trial;
 static uint64_t counter;
@@ -128,11 +128,6 @@ static void begin(bool has_snapshot)
     fl_replica_free(replica);
 }
 
-static void ignore(void *context, int code, const void *result, size_t size)
-{
-    (void)context, (void)code, (void)result, (void)size;
-}
-
 /* The child's main thread ends it at the worst moment: with this signal, or with an exit if that is 0. */
 static int run_child(char build, enum callback callback, int signal_number)
 {
@@ -142,8 +137,6 @@ static int run_child(char build, enum callback callback, int signal_number)
         (void)alarm(PATIENCE_US / 1000000);
         slow = callback;
         start(build);
-        if (writes)
-            assert_int_equal(fl_replica_submit(replica, "+", 1, PATIENCE_US, ignore, NULL), FL_OK);
         while (outcome == RUNS)
             (void)usleep(1000);
         if (outcome == IN_CALLBACK)
@@ -187,16 +180,8 @@ static void crash_until_blamed(char build, enum callback callback)
     assert_int_equal(result, BLAMED);
 }
 
-/* A busy member is nearly always in some callback when it is killed. */
-TEST(test_one_kill_delays_no_start)
+TEST(test_one_kill_while_loading_or_saving_delays_no_start)
 {
-    place_make(&place);
-    is_fatal = may_stop = false;
-    writes = true;
-    assert_int_equal(run_child('A', APPLY, SIGKILL), IN_CALLBACK);
-    writes = false;
-    assert_int_equal(run_child('A', APPLY, SIGKILL), IN_CALLBACK);
-    place_remove(&place);
     for (enum callback callback = LOAD; callback <= SAVE; callback++) {
         begin(callback == LOAD);
         for (int k = 0; k < 2; k++)
