@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from . import _native
 from ._determinism import LIBRARY
-from ._library_types import FACTORIES, STORED, Copies, StateDefaultDict, StoredClass, is_constant
+from ._library_types import FACTORIES, STORED, Copies, StateDefaultDict, StoredClass, is_constant, library_class
 from ._records import Record, StateError, fields_of, has_base_in_c
 
 REMEDY = "to `__fairlead_types__ = [...]` in the body of the replicated class, on all members"
@@ -139,6 +139,8 @@ class Classes(dict[type | str, StoredClass]):
         self.module, self._root = root.__module__, root
         self.unknown_fields: set[str] = set()  # Such as "Job.owner": the state has got it, and the class lacks it.
         on_unknown = self.unknown_fields.add if is_state else lambda field: None
+        # These stay out of the dict, so that its layout does not depend on the calls so far.
+        self._on_demand = functools.lru_cache(lambda key: library_class(key) or self._generic_model(key, on_unknown))
         self._rivals: dict[str, list[type]] = {}
         listed = [item if isinstance(item, Stored) else Stored(item)
                   for base in reversed(root.__mro__) for item in vars(base).get("__fairlead_types__", ())]
@@ -162,7 +164,19 @@ class Classes(dict[type | str, StoredClass]):
                             f'fairlead.Stored({stored.cls.__name__}, name="...")')
         self[stored.cls] = stored
 
+    def _generic_model(self, key: type | str, on_unknown: Callable[[str], None]) -> StoredClass | None:
+        """Such as Page[Item] of pydantic, which may not exist until a function runs. Its parts must be known."""
+        name = key if isinstance(key, str) else key.__name__
+        words = name.removesuffix("]").replace("[", ", ", 1).split(", ")
+        parts: list[Any] = [self[word].cls if word in self else FACTORIES.get(f"builtins.{word}") for word in words]
+        if None in parts or not parts[1:] or not hasattr(parts[0], "__pydantic_generic_metadata__"):
+            return None
+        stored = _stored_class(parts[0][tuple(parts[1:])], None, None, words[0], on_unknown)
+        return stored._replace(name=name, form=3) if key in (name, stored.cls) else None
+
     def __missing__(self, key: type | str) -> StoredClass:
+        if stored := self._on_demand(key):
+            return stored
         if isinstance(key, str):
             raise StateError(f"the stored class {key} is {'ambiguous' if key in self._rivals else 'unknown'}",
                              f'Add it {REMEDY}; if it was renamed, as fairlead.Stored(NEW, name="{key}"). Then restart')
@@ -183,7 +197,8 @@ class Classes(dict[type | str, StoredClass]):
     def _save_defaults(self, table: collections.defaultdict[Any, Any]) -> list[Any]:
         """The factory is None, the name of a class, or a list of the one value that it returns."""
         factory: Any = table.default_factory
-        if isinstance(factory, type):
+        # The encoder checks the level of objects only, so no class of format 3 is stored as a mere name.
+        if isinstance(factory, type) and (factory in self or not self._on_demand(factory)):
             name = f"builtins.{factory.__name__}"
             return [name if FACTORIES.get(name) is factory else self[factory].name, dict(table)]
         if factory is not None and not is_constant(factory):
@@ -194,7 +209,7 @@ class Classes(dict[type | str, StoredClass]):
     def _load_defaults(self, parts: list[Any], table: collections.defaultdict[Any, Any]) -> None:
         factory, items = parts
         if type(factory) is list:
-            encoded = _native.encode(factory[0], self, 2, _native.DEPTH_MAX, 0, [])
+            encoded = _native.encode(factory[0], self, 3, _native.DEPTH_MAX, 0, [])
             table.default_factory = Copies(_native.decode, encoded and encoded[0], self)
         elif factory is not None:
             table.default_factory = FACTORIES.get(factory) or self[factory].cls

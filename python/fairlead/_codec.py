@@ -1,18 +1,19 @@
-"""Turns values into bytes and back. python/native/value_format.h specifies the two formats."""
+"""Turns values into bytes and back. python/native/value_format.h specifies the formats."""
 from typing import Any, NamedTuple
 
 from . import _native
 from ._classes import Classes
 
-FORMAT_2_LEVEL = 16
+NEWEST = 3  # The format for bytes that no other member gets.
+_BEGINS = {2: (16, "0.9.0"), 3: (17, "0.10.0")}  # The level and the release of each format.
 # For each format. A state may hold the deepest argument, so it may be twice as deep.
-DEPTH_MAX = {1: 64, 2: _native.DEPTH_MAX // 2}
+DEPTH_MAX = {1: 64, 2: _native.DEPTH_MAX // 2, 3: _native.DEPTH_MAX // 2}
 BUILT_IN = Classes()
 _WRAPPED = 1 << 32  # Above every version.
 
 
 class LevelError(TypeError):
-    """The value needs format 2."""
+    """The value needs a later format."""
 
 
 class Encoded(NamedTuple):
@@ -21,7 +22,11 @@ class Encoded(NamedTuple):
 
 
 def format_at(level: int) -> int:
-    return 2 if level >= FORMAT_2_LEVEL else 1
+    return 3 if level >= _BEGINS[3][0] else 2 if level >= _BEGINS[2][0] else 1
+
+
+def needs_level(form: int) -> str:
+    return "needs level {}. The cluster reaches that when all members run Fairlead {} or later".format(*_BEGINS[form])
 
 
 def _describe(path: list[tuple[Any, Any]], name: str, names: tuple[str, ...]) -> str:
@@ -29,6 +34,8 @@ def _describe(path: list[tuple[Any, Any]], name: str, names: tuple[str, ...]) ->
     name = names[path.pop()[1]] if names and path else name
     steps, is_content = [], False
     for container, key in reversed(path):
+        if hasattr(type(container), "get_secret_value"):  # Its keys are secret too.
+            break
         is_object = type(container) not in (list, tuple, dict, set, frozenset)
         if key is ...:
             steps.append(" (a key)")
@@ -40,7 +47,7 @@ def _describe(path: list[tuple[Any, Any]], name: str, names: tuple[str, ...]) ->
     return name + "".join(steps[:8])
 
 
-def encode_with_checksum(value: object, name: str, classes: Classes = BUILT_IN, form: int = 2, *,
+def encode_with_checksum(value: object, name: str, classes: Classes = BUILT_IN, form: int = NEWEST, *,
                          names: tuple[str, ...] = (), is_state: bool = False, is_ordered: bool = True) -> Encoded:
     """Raises TypeError for a part that would not survive. The message calls the value `name`, or its items `names`.
 
@@ -56,12 +63,11 @@ def encode_with_checksum(value: object, name: str, classes: Classes = BUILT_IN, 
     except TypeError as error:
         raise TypeError(f"{_describe(path, name, names)} {error}") from None
     if encoded is None or summed is None:
-        raise LevelError(f"{_describe(path, name, names)} has a type that needs level {FORMAT_2_LEVEL}. The cluster "
-                         "reaches that when all members run Fairlead 0.9.0 or later")
+        raise LevelError(f"{_describe(path, name, names)} has a type that {needs_level(form + 1)}")
     return Encoded(encoded[0], summed[1])
 
 
-def encode(value: object, name: str, classes: Classes = BUILT_IN, form: int = 2) -> bytes:
+def encode(value: object, name: str, classes: Classes = BUILT_IN, form: int = NEWEST) -> bytes:
     """The quick way for small values."""
     try:
         if encoded := _native.encode(value, classes, form, DEPTH_MAX[form], 0, []):
@@ -81,6 +87,7 @@ def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[st
 
     If it needs format 2, it is wrapped as [name, 2**32 + since, [its bytes], {}]. Version 0.8.0 refuses that as the
     call of a later version, and so does Machine below level 16. So the caller need not know the level.
+    With format 3, the number is 2**32 * (since + 2) - 1. Version 0.9.0 reads its low 32 bits, and refuses it alike.
     The notes of _field_notes.py may follow the bytes in their list. Version 0.9.0 ignores them.
     """
     call, form = [name, since, list(args), kwargs], 1
@@ -93,16 +100,19 @@ def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[st
     data = encoded[0]
     if form == 1:
         return data
-    return encode([name, _WRAPPED + since, [data, bytes(classes.notes)] if classes.notes else [data], {}], "", form=1)
+    number = _WRAPPED + since if form == 2 else _WRAPPED * (since + 2) - 1
+    return encode([name, number, [data, bytes(classes.notes)] if classes.notes else [data], {}], "", form=1)
 
 
 def open_call(data: bytes, classes: Classes) -> tuple[str, int, int, Any, Any]:
     """The name, the `since` and the format of a command. Then its arguments: pass them to arguments_of()."""
-    name, since, args, kwargs = _native.decode(data, classes)
-    return name, since % _WRAPPED, 1 + (since >= _WRAPPED), args, kwargs
+    name, number, args, kwargs = _native.decode(data, classes)
+    if number >= 2 * _WRAPPED:
+        return name, number // _WRAPPED - 1, 3, args, kwargs
+    return name, number % _WRAPPED, 1 + (number >= _WRAPPED), args, kwargs
 
 
 def arguments_of(form: int, args: Any, kwargs: Any, classes: Classes) -> tuple[list[Any], dict[str, Any]]:
-    if form == 2:
+    if form > 1:
         _, _, args, kwargs = _native.decode(args[0], classes)
     return args, kwargs

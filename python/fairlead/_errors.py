@@ -27,7 +27,10 @@ class NoResultError(Error):
 
 
 class MethodError(Error):
-    """The method has run, and raised an exception that cannot be rebuilt for the caller."""
+    """The method has run, and raised an exception that cannot be rebuilt for the caller.
+
+    It also derives from the nearest bases of that exception that can be rebuilt, such as ValueError.
+    """
 
 
 class WaitTimeoutError(Error, TimeoutError):

@@ -16,7 +16,7 @@ from typing import Any
 from . import _codec
 from ._classes import Classes, old_names
 from ._library_types import StoredClass
-from ._records import Constant, fields_of
+from ._records import FIELDS_SET, Constant, fields_of
 
 LEVEL = 17
 WAS, IS = range(2)
@@ -65,11 +65,13 @@ class _Translator(Classes):
         return new if new in own else next((old for old in own if _note(self, name, new, WAS, old) in self._notes), new)
 
     def _load(self, name: str, content: Any, raw: Any) -> None:
-        own = self._classes.get(name)
+        own = self._classes.get(name) or self._classes.get(name.partition("[")[0])
         if own and own.layout:
             known = (*own.layout, *old_names(own.cls))
             content = {old: value for new, value in content.items() if (old := self._own_name(name, new, known))
                        in known or _note(self, name, new, IS, value) not in self._notes}
+            if FIELDS_SET in content:
+                content[FIELDS_SET] = {self._own_name(name, new, known) for new in content[FIELDS_SET]}
         elif own and issubclass(own.cls, enum.Enum):
             rename = functools.partial(self._own_name, name, own=own.cls.__members__)
             content = rename(content) if type(content) is str else [

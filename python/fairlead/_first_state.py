@@ -9,6 +9,7 @@ import os
 import threading
 from pathlib import Path
 
+from ._codec import NEWEST
 from ._records import cause_of
 from ._state import Attributes, Converted
 
@@ -20,12 +21,12 @@ class FirstState:
         """Gives the state the recorded values. Attributes that were added since then keep their own."""
         self._path = directory / "python-first-state"
         self._recorded: bytes | None = b""  # None: the file cannot be loaded, and must stay.
-        self._data, checksum = state.save(2), state.checksum
+        self._data, checksum = state.save(NEWEST), state.checksum
         self.warning = ""
         try:
             self._recorded = self._path.read_bytes()
             state.load(self._recorded)
-            self._data = state.save(2)
+            self._data = state.save(NEWEST)
             if isinstance(state, Attributes):
                 state.first = self._data
         except FileNotFoundError:

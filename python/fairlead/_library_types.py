@@ -1,9 +1,11 @@
-"""The types of Python's library that are stored, with their contents. Both are stored, so they never change."""
+"""The supported types of Python's library and of pydantic. Their names and contents are stored, and never change."""
 import collections
 import datetime
 import decimal
 import functools
+import importlib
 import operator
+import re
 import types
 import uuid
 import zoneinfo
@@ -20,13 +22,14 @@ CONSTANT_WORDS = frozenset({*(cls.__name__ for cls in FACTORIES.values()), "coll
 
 
 class StoredClass(NamedTuple):
-    """python/native reads the first four fields."""
+    """python/native reads the first four fields, and the last."""
     name: str
     save: Callable[[Any], Any]  # Returns the content, which is a supported value. Only a record's is a dict.
     new: Callable[[], Any] | None  # Makes an empty object, to which the content may refer. None: load() makes it.
     load: Callable[..., Any]  # Gets the content, and then the empty object.
     cls: type
     layout: tuple[str, ...] = ()  # The names of the fields.
+    form: int = 2  # The first format that allows the class.
 
 
 class StateDefaultDict(collections.defaultdict[Any, Any]):
@@ -108,3 +111,49 @@ STORED = [
     _mutable(collections.OrderedDict, lambda ordered: [list(ordered), list(ordered.values())],
              lambda parts, empty: empty.update(zip(*parts, strict=True))),
 ]
+
+
+def _load_core_url(cls: Any, text: str) -> Any:
+    return url if str(url := cls(text)) == text else cls(text, preserve_empty_path=True)
+
+
+def _load_url(cls: Any, text: str) -> Any:
+    """The constructor would check the class's constraints, and a field may have had others."""
+    url, core = object.__new__(cls), importlib.import_module("pydantic_core")
+    url._url = _load_core_url(core.MultiHostUrl if hasattr(cls, "hosts") else core.Url, text)
+    return url
+
+
+# For each pattern of names, a function that returns an object's parts, and one that gets the class and these parts.
+_OF_FORMAT_3: dict[str, tuple[Callable[[Any], Any], Callable[..., Any]]] = {
+    r"builtins\.complex": (operator.attrgetter("real", "imag"), operator.call),
+    r"fractions\.Fraction": (operator.attrgetter("numerator", "denominator"), operator.call),
+    r"re\.Pattern": (operator.attrgetter("pattern", "flags"), lambda _, *parts: re.compile(*parts)),
+    r"ipaddress\.IPv[46](Address|Interface|Network)|pathlib\.(Posix|PurePosix|PureWindows)Path|"
+    r"pydantic\.PaymentCardNumber": (lambda value: (str(value),), operator.call),
+    r"pydantic\.ByteSize": (lambda size: (int(size),), operator.call),
+    r"pydantic\.NameEmail": (operator.attrgetter("name", "email"), operator.call),
+    r"pydantic\.Secret(Str|Bytes)?": (lambda secret: (secret.get_secret_value(),), operator.call),
+    r"pydantic\.\w+(Url|Dsn)": (lambda url: (str(url),), _load_url),
+    r"pydantic_core\.(MultiHost)?Url": (lambda url: (str(url),), _load_core_url),
+}
+
+
+def library_class(key: type | str) -> StoredClass | None:
+    """For a type or stored name beyond STORED. Its package is imported only now. Inner modules vary with versions."""
+    name = key if isinstance(key, str) else f"{key.__module__.partition('.')[0]}.{key.__name__}"
+    if isinstance(key, type) and name == "pydantic_core.TzInfo":
+        return _immutable(datetime.timezone, lambda zone: (zone.utcoffset(None), zone.tzname(None)))
+    package, _, word = name.partition(".")
+    functions = next((pair for pattern, pair in _OF_FORMAT_3.items() if re.fullmatch(pattern, name)), None)
+    if not functions or getattr(module := importlib.import_module(package), "VERSION", "").startswith("1."):
+        return None  # pydantic 1 has other classes with these names.
+    cls, (save, make) = getattr(module, word, None), functions
+
+    def load(parts: tuple[Any, ...]) -> Any:
+        try:
+            return make(cls, *parts)
+        except ValueError:  # Its message has the value, which may hold a password.
+            raise ValueError(f"this version of {package} rejects a stored {word}; use the one that stored it") from None
+
+    return StoredClass(name, save, None, load, cls, form=3) if isinstance(cls, type) and key in (name, cls) else None

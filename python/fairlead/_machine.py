@@ -94,7 +94,7 @@ class Machine:
         try:
             name, since, form, args, kwargs = _codec.open_call(data, self._read_classes)
             method = self._find_method(name, is_read)
-            if form == 2 and (type(args) is not list or set(map(type, args)) != {bytes}):
+            if form > 1 and (type(args) is not list or set(map(type, args)) != {bytes}):
                 raise _CannotApply("it is malformed")
             args, kwargs = _codec.arguments_of(form, args, kwargs, self._read_classes)
             if data[0] == 2 or (type(since), type(args), type(kwargs)) != (int, list, dict) or since < method.since:
@@ -107,7 +107,7 @@ class Machine:
                                "with the same classes", "FL_EINVAL") from None
 
     def _unwrap(self, name: str, parts: list[bytes], level: int) -> tuple[list[Any], dict[str, Any]]:
-        """The arguments of a write in format 2."""
+        """The arguments of a write in format 2 or 3."""
         data, unknown = parts[0], self._classes.unknown_fields
         if level >= _field_notes.LEVEL and parts[1:] and (translator := self._translator_for(parts[1])) is not None:
             data = _codec.encode(_codec.decode(data, translator), "", translator)
@@ -125,15 +125,15 @@ class Machine:
         classes = self._read_classes if is_read else self._classes
         name, since, needed_form, args, kwargs = _codec.open_call(data, classes)
         if needed_form > form:
-            return _outcomes.of_refusal(f"{name}() has an argument whose type needs level {_codec.FORMAT_2_LEVEL}. The "
-                                        "cluster reaches that when all members run Fairlead 0.9.0; nothing was done")
+            return _outcomes.of_refusal(f"{name}() has an argument whose type {_codec.needs_level(needed_form)}; "
+                                        "nothing was done")
         if since > lowest_version:  # A member without the method can tell this too.
             return _outcomes.of_refusal(f"{name}() needs version {since}, and a member has last started with version "
                                         f"{lowest_version}. Upgrade that member, or remove it; nothing was done")
         method = self._find_method(name, is_read)
         try:
-            if needed_form == 2:
-                args, kwargs = (_codec.arguments_of(2, args, kwargs, classes) if is_read else
+            if needed_form > 1:
+                args, kwargs = (_codec.arguments_of(needed_form, args, kwargs, classes) if is_read else
                                 self._unwrap(name, args, level))
         except Exception as error:
             self._log.warning("cannot load the arguments of %s(). This needs a remedy only if the member stops: if its "
@@ -165,7 +165,7 @@ class Machine:
         """None: the state is not small, or is not compared, or cannot be saved."""
         with contextlib.suppress(Exception):
             if self._size <= CHECKED_SIZE_MAX and self.state.checksum_format:
-                self._size = len(self.state.save(2))
+                self._size = len(self.state.save(_codec.NEWEST))
                 return self.state.checksum
         return None
 
@@ -202,9 +202,9 @@ class Machine:
                     continue
                 read.age = math.inf if entry[5] == NO_LIMIT_US else entry[5] / 1e6
                 try:
-                    results.append(self._run(data[TICKET_SIZE:], 1, 2, True))
+                    results.append(self._run(data[TICKET_SIZE:], 1, _codec.NEWEST, True))
                 except MemoryError as error:
-                    results.append(_outcomes.of_exception(error, self._classes, 2))
+                    results.append(_outcomes.of_exception(error, self._classes, _codec.NEWEST))
                 except _CannotApply as error:
                     results.append(_outcomes.of_refusal(str(error)))
         return results

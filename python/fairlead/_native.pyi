@@ -71,7 +71,7 @@ def encode(value: object, classes: object, form: int, depth_max: int, options: i
            /) -> tuple[bytes, int, bool] | None:
     """Returns the bytes, the checksum, and whether that is right without ONLY_CHECKSUM. `classes` is of _classes.py.
 
-    None: the value needs format 2.
+    None: the value needs a later format.
     After None or an exception, `path` has the containers around the culprit, each with its key; the innermost is first.
     """
 

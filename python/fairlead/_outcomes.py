@@ -73,8 +73,8 @@ def of_exception(error: BaseException, classes: Classes, form: int) -> bytes:
     def supported(value: object) -> object:
         try:
             return _codec.encode([[value]], "", classes, form) and value
-        except TypeError:
-            return str.__str__(str(value))  # __str__() may return a subclass of str.
+        except TypeError:  # An HTTPStatus must stay a number. __str__() may return a subclass of str.
+            return int(value) if isinstance(value, int) else str.__str__(str(value))
 
     kind = type(error)
     lines = [f'  File "{frame.f_code.co_filename}", line {line}, in {frame.f_code.co_name}'
@@ -115,7 +115,8 @@ def _rebuild(classes: Classes, module: str, name: str, text: str, args: tuple[An
              lines: list[str], bases: Any = None, inner: Any = None) -> Exception:
     """No constructor of the user's runs, because its parameters need not be the exception's arguments.
 
-    A subclass stands in for a class that this process lacks, or that would give another text.
+    A subclass stands in for a class that this process lacks, or that would give another text. If that fails too,
+    the result is a MethodError with as many of the bases as possible.
     """
     def make(kind: Any) -> Any:
         error = _builtin_base(kind).__new__(kind, *args)
@@ -125,18 +126,23 @@ def _rebuild(classes: Classes, module: str, name: str, text: str, args: tuple[An
             object.__setattr__(error, key, value) if key in slots else vars(error).update({key: value})
         return error
 
+    def attempt(parents: list[Any], words: str, **body: Any) -> Any:
+        with contextlib.suppress(Exception):
+            return make(type(name.rpartition(".")[2], tuple(parents), {"__str__": lambda self: words, **body}))
+
     error: Any = None
+    found = [_find_class(base[0] or classes.module, base[1]) for base in bases or [(module, name)]]
+    kinds = [kind for kind in found if kind]
     with contextlib.suppress(Exception):
         args = (args[0], [_rebuild(classes, *_codec.decode(one[1:], classes)) for one in inner]) if inner else args
-        kinds = [_find_class(base[0] or classes.module, base[1]) for base in bases or [(module, name)]]
-        with contextlib.suppress(Exception):
-            error = found if str(found := make(kinds[0])) == text else None
-        if error is None:
-            error = make(type(name.rpartition(".")[2], tuple(filter(None, kinds)),
-                              {"__module__": module, "__str__": lambda self: text}))
+        error = exact if str(exact := make(found[0])) == text else None
+    if error is None:
+        error = attempt(kinds, text, __module__=module)
     # SystemExit would end the caller, StopIteration its loop, and RefusedError would deny that the method has run.
     if not isinstance(error, Exception) or isinstance(error, (Error, StopIteration)):
-        error = MethodError(f"{name}: {text}")
+        kinds = [kind for kind in kinds if issubclass(kind, Exception) and not issubclass(kind, (Error, StopIteration))]
+        nearest = (attempt([MethodError, *kinds[at:]], f"{name}: {text}", code="") for at in range(len(kinds) - 1))
+        error = next((one for one in nearest if one is not None), MethodError(f"{name}: {text}"))
     note = "\n".join(["Raised in the replicated method:", *lines])
     vars(error)["__notes__"] = [*vars(error).get("__notes__", ()), note]  # add_note() fails on a frozen dataclass.
     return error  # type: ignore[no-any-return]

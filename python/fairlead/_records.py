@@ -15,6 +15,7 @@ from ._library_types import is_constant
 
 REQUIRED, OPTIONAL = object(), object()  # Of a field without a default. No constructor takes an optional one.
 Fields = dict[str, Any]  # For each name one of these two, or a function that gets the object and returns the default.
+FIELDS_SET = ".__pydantic_fields_set__"  # In the content of a pydantic model: the names that exclude_unset keeps.
 
 
 class StateError(TypeError):
@@ -76,10 +77,12 @@ def _attrs_default(field: Any) -> Any:
 
 
 def _pydantic_default(field: Any) -> Any:
-    make = functools.partial(field.get_default, call_default_factory=True)
-    if field.is_required():
-        return REQUIRED
-    return Constant(make) if _is_constant(field.default_factory) else _default(factory=make)
+    """Of a field or a private attribute."""
+    if getattr(field, "default_factory_takes_validated_data", False):
+        return lambda model: field.default_factory(vars(model) | (model.__pydantic_private__ or {}))
+    if field.default_factory:
+        return _default(factory=field.default_factory)
+    return REQUIRED if field.default is sys.modules["pydantic_core"].PydanticUndefined else Constant(field.get_default)
 
 
 def fields_of(cls: Any) -> Fields | None:
@@ -113,6 +116,9 @@ class Record:
         self._slots = {name for name, value in body.items() if inspect.ismemberdescriptor(value)}
         self._cached = {name for name, value in body.items() if isinstance(value, functools.cached_property)}
         self._renamed = renamed_in(cls, set(self._names))
+        self._is_model = "__pydantic_fields_set__" in body
+        self._private = {name: default for name, private in body.get("__private_attributes__", {}).items()
+                         if (default := _pydantic_default(private)) is not REQUIRED} if self._is_model else {}
 
     def save(self, record: Any) -> dict[str, Any]:
         attributes: dict[str, Any] = getattr(record, "__dict__", {})
@@ -120,7 +126,9 @@ class Record:
             return attributes
         content = {}
         for name, default in self._fields.items():
-            if default is not OPTIONAL or hasattr(record, name):
+            if self._is_model and name in attributes:  # getattr() would warn of a deprecated field.
+                content[name] = attributes[name]
+            elif default is not OPTIONAL or hasattr(record, name):
                 content[name] = getattr(record, name)
         others = attributes | {name: getattr(record, name) for name in self._slots if hasattr(record, name)}
         for name, value in others.items():
@@ -129,10 +137,27 @@ class Record:
                 content[name if is_field else "." + name] = None if name == "_attrs_cached_hash" else value
         return content
 
+    def _rename(self, values: dict[str, Any]) -> dict[str, Any]:
+        return {new: value for old, value in values.items() if (new := self._renamed.get(old, old)) is not None}
+
+    def _convert_model(self, values: dict[str, Any]) -> None:
+        """Fits pydantic's own attributes to the class. They are absent if the stored object was no model."""
+        given = values.setdefault("__pydantic_fields_set__", values.keys() & self._names)
+        extra, private = values.get("__pydantic_extra__"), values.get("__pydantic_private__")
+        if self._renamed:
+            values["__pydantic_fields_set__"] = {name if name in (extra or ()) else self._renamed.get(name, name)
+                                                 for name in given} - {None}
+        if extra is None and "__pydantic_extra__" in self._slots:  # A RootModel lacks both slots.
+            values["__pydantic_extra__"] = {} if self._cls.model_config.get("extra") == "allow" else None
+        if self._cls.__private_attributes__ or "__pydantic_private__" in self._slots:
+            kept = self._rename(private) if private else {}
+            values["__pydantic_private__"] = kept if kept or self._cls.__private_attributes__ else None
+
     def _convert(self, content: dict[str, Any]) -> dict[str, Any]:
         """A field that the class lacks stays as an attribute, unless a new field suggests that it was renamed."""
-        values = {new: value for old, value in content.items()
-                  if (new := self._renamed.get(old.lstrip("."), old.lstrip("."))) is not None}
+        values = self._rename({name.lstrip("."): value for name, value in content.items()})
+        if self._is_model:
+            self._convert_model(values)
         missing = [name for name in self._names if name not in values]
         unknown = [name for name in content if name[0] != "." and name not in self._names and not self._is_plain and
                    name not in self._renamed]
@@ -154,16 +179,19 @@ class Record:
         else:
             vars(record)[name] = value
 
-    def load(self, content: dict[str, Any], record: object) -> None:
+    def load(self, content: dict[str, Any], record: Any) -> None:
         if not self._slots and content.keys() == self._names:
             vars(record).update(content)
             return
-        values = content if content.keys() == self._names else self._convert(content)
+        values = content if content.keys() == self._names and not self._is_model else self._convert(content)
         for name, value in values.items():
             self._set(record, name, value)
         for name, default in self._fields.items():
             if name not in values and default is not OPTIONAL:
                 self._set(record, name, default(record))
+        for name, default in self._private.items():
+            if name not in record.__pydantic_private__:
+                record.__pydantic_private__[name] = default(record)
 
     def load_tuple(self, content: dict[str, Any]) -> Any:
         values = content if content.keys() == self._names else self._convert(content)

@@ -68,7 +68,7 @@ class State:
                              "the instance", "Set it in __init__(); if it is no state, list it in "
                              "`__fairlead_local__`. Then restart")
 
-    def _save(self, parts: list[Any], form: int = 2, is_ordered: bool = True) -> bytes:
+    def _save(self, parts: list[Any], form: int = _codec.NEWEST, is_ordered: bool = True) -> bytes:
         try:
             data, self.checksum = _codec.encode_with_checksum(parts, "", self._classes, form, is_state=True,
                                                               names=("", "", "the state"), is_ordered=is_ordered)
@@ -243,5 +243,5 @@ def state_of(cls: Any, construct: Callable[[], Any], classes: Classes,
         raise TypeError(f"{cls.__qualname__} keeps state outside of its __dict__. Keep all state in ordinary "
                         "attributes, or define __getstate__() and __setstate__()")
     state: Attributes | Converted = (Converted if is_converted else Attributes)(cls, construct, classes, log)
-    state.load(state.save(2))
+    state.load(state.save(_codec.NEWEST))
     return state

@@ -273,7 +273,7 @@ static bool write_reference(struct encoder *encoder, struct seen *seen, enum tag
     encoder->hash = seen->hash;
     encoder->cycle_count += seen->is_cyclic;
     const size_t start = begin_extension(encoder);
-    if (encoder->format == 2) {
+    if (encoder->format >= 2) {
         put_unsigned(encoder, seen->place - 1);
         return end_extension(encoder, start, FL__REFERENCE);
     }
@@ -289,7 +289,10 @@ static bool write_reference(struct encoder *encoder, struct seen *seen, enum tag
 static bool write_any(struct encoder *encoder, PyObject *value, unsigned flags);
 
 /* The caller holds a reference to the value, beside that of its container. False: Python's exception is
- * set, or memory has run out, or format 1 has met an object.
+ * set, or memory has run out, or an object needs a later format.
+ *
+ * Every container owns its references, so a value in two places has a count of at least 3. CPython's counts
+ * are inexact in two ways, which do no harm: they omit local variables, and are huge for immortal objects.
  *
  * Half of the values in a large state are texts that have occurred before, such as the names of fields. So
  * these take a short way. */
@@ -489,7 +492,8 @@ static bool write_any(struct encoder *encoder, PyObject *value, unsigned flags)
     PyObject *stored_class = PyObject_GetItem(encoder->classes, (PyObject *)Py_TYPE(value));
     encoder->has_objects = true;
     const bool is_written =
-        stored_class && encoder->format == 2 && write_once(encoder, value, tag, flags, stored_class);
+        stored_class && encoder->format >= PyLong_AsLong(PyTuple_GetItem(stored_class, FL__CLASS_FORMAT)) &&
+        write_once(encoder, value, tag, flags, stored_class);
     Py_XDECREF(stored_class);
     return is_written;
 }
@@ -514,7 +518,7 @@ static bool write_again(struct encoder *encoder, PyObject *value)
 static PyObject *finish(struct encoder *encoder)
 {
     const Py_ssize_t count = PyList_Size(encoder->shared);
-    const bool is_format_2 = encoder->format == 2 && (count > 0 || encoder->has_objects);
+    const bool is_format_2 = encoder->format >= 2 && (count > 0 || encoder->has_objects);
     size_t size = encoder->size;
     if (is_format_2)
         put_unsigned(encoder, 2);
@@ -555,7 +559,7 @@ PyObject *fl__encode(PyObject *module, PyObject *args)
     /* A cached value may close a cycle on one member only. */
     const bool is_sure = !encoder.has_dots || encoder.cycle_count == 0;
     if (is_written &&
-        (encoder.format == 2 || PyList_Size(encoder.shared) == 0 || write_again(&encoder, value)))
+        (encoder.format >= 2 || PyList_Size(encoder.shared) == 0 || write_again(&encoder, value)))
         bytes = finish(&encoder);
     for (size_t k = 0; k < encoder.slot_count; k++)
         Py_XDECREF(encoder.table[k].object);

@@ -1,12 +1,14 @@
-/* value_format.h - the bytes of a Python value. They are stored, so neither format ever changes.
+/* value_format.h - the bytes of a Python value. They are stored, so no format ever changes.
  *
- * Both formats are MessagePack, with the extension types below. A value keeps its types, its order, and the
+ * All formats are MessagePack, with the extension types below. A value keeps its types, its order, and the
  * identity of its mutable parts.
  *
  * Format 1 is one array: the value, and then each list, dict or set that occurs more than once in it.
  *
  * Format 2 begins at level 16. It is three parts in a row: the number 2, an array of ordinals, and the value.
- * Values are numbered from 0 in the order in which they begin. The array lists those that occur again. */
+ * Values are numbered from 0 in the order in which they begin. The array lists those that occur again.
+ *
+ * Format 3 begins at level 17. It has the bytes of format 2, and allows more classes. */
 #ifndef FL_PYTHON_VALUE_FORMAT_H
 #define FL_PYTHON_VALUE_FORMAT_H
 
@@ -24,8 +26,8 @@ enum fl__extension {
     FL__OBJECT,    /* Format 2. Two values: the stored name of a class, and the content. */
 };
 
-/* The items of a StoredClass of _classes.py. */
-enum { FL__CLASS_NAME, FL__CLASS_SAVE, FL__CLASS_NEW, FL__CLASS_LOAD };
+/* The items of a StoredClass of _library_types.py. */
+enum { FL__CLASS_NAME, FL__CLASS_SAVE, FL__CLASS_NEW, FL__CLASS_LOAD, FL__CLASS_FORMAT = 6 };
 
 /* The options of encode(): see _native.pyi. */
 enum { FL__UNORDERED = 1, FL__SNAPSHOT = 2, FL__ONLY_CHECKSUM = 4 };

@@ -95,7 +95,7 @@ class Needy(OSError):
         self.number = number
 
     def __str__(self):
-        return f"{self.number.imag} too many"
+        return f"{self.number.stop} too many"
 
 
 def test_threads_and_tasks_each_get_their_own_result(open_one):
@@ -151,13 +151,13 @@ def test_an_exception_of_another_process_keeps_its_bases_and_attributes():
 def test_an_exception_keeps_its_slots_its_objects_and_its_group(open_one):
     slotted = type("Slotted", (LookupError,), {"__slots__": ("place",)})()
     slotted.place = range(3)
-    group = ExceptionGroup("four", [WithEnum(), slotted, ImportError("no", name="yaml"), Needy(1j)])
+    group = ExceptionGroup("four", [WithEnum(), slotted, ImportError("no", name="yaml"), Needy(range(1))])
     with pytest.raises(ExceptionGroup, match="four") as raised:
         open_one(Store).proxy.run(raising(group))
     with_enum, with_slot, built_in, needy = raised.value.exceptions
     assert (type(with_enum), type(with_slot), type(built_in)) == (WithEnum, type(slotted), ImportError)
     assert with_enum.color is Color.RED and (with_slot.place, built_in.name) == ("range(0, 3)", "yaml")
-    assert isinstance(needy, Needy) and (needy.number, str(needy)) == ("1j", "1.0 too many")
+    assert isinstance(needy, Needy) and (needy.number, str(needy)) == ("range(0, 1)", "1 too many")
 
 
 @pytest.mark.parametrize("error, kind", [
@@ -167,6 +167,19 @@ def test_an_exception_that_would_mislead_or_cannot_be_copied_keeps_its_text(open
     with pytest.raises(kind) as raised:
         open_one(Store).proxy.run(raising(error))
     assert str(error) in str(raised.value)
+
+
+def test_an_exception_that_cannot_be_rebuilt_is_a_method_error_with_its_usable_bases():
+    class Final(KeyError):
+        def __init_subclass__(cls):
+            raise TypeError("it allows no subclass")
+
+        def __str__(self):
+            return f"{self.args[0].stop} too many"
+
+    with pytest.raises(KeyError, match="Final: 3 too many") as raised:
+        _outcomes.deliver(_outcomes.of_exception(Final(range(3)), _codec.BUILT_IN, 2), _codec.BUILT_IN)
+    assert isinstance(raised.value, fairlead.MethodError) and raised.value.args == ("range(0, 3)",)
 
 
 def test_random_values_survive_a_call_a_snapshot_and_a_restart(open_one):
@@ -289,8 +302,8 @@ def test_a_member_that_has_waited_for_its_predecessor_replays_from_the_first_sta
 
 def test_a_wrong_argument_is_refused_before_it_is_sent(open_one):
     store = open_one(Store).proxy
-    with pytest.raises(TypeError, match=r"add\(\): kwargs\['amount'\] has the type complex"):
-        store.add(amount=1j)
+    with pytest.raises(TypeError, match=r"add\(\): kwargs\['amount'\] has the type range"):
+        store.add(amount=range(3))
     with pytest.raises(TypeError, match=r"add\(\): too many positional arguments"):
         store.add(1, 2)
     with pytest.raises(fairlead.RefusedError, match="64 MiB") as raised:

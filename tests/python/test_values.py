@@ -69,7 +69,7 @@ def test_encoding_and_decoding_keep_no_reference():
     counts = sys.getrefcount(part), sys.getrefcount(part[0]), sys.getrefcount(Job)
     data = encode(value, "", CLASSES)
     with pytest.raises(TypeError):
-        encode([value, 1j], "", CLASSES)
+        encode([value, range(3)], "", CLASSES)
     with pytest.raises(ValueError):
         decode(data + b"\0", CLASSES)
     assert (sys.getrefcount(part), sys.getrefcount(part[0]), sys.getrefcount(Job)) == counts
@@ -127,15 +127,15 @@ def test_the_stored_formats_stay():
     assert describe(decode((HERE / "format-2.bin").read_bytes(), CLASSES), {}) == describe(value, {})
 
 
-@pytest.mark.parametrize("value", [memoryview(b"a"), 1j, range(3), object(), len, type("Text", (str,), {})()])
+@pytest.mark.parametrize("value", [memoryview(b"a"), range(3), object(), len, type("Text", (str,), {})()])
 def test_a_type_that_would_change_is_refused_with_its_place(value):
     with pytest.raises(TypeError, match=rf"value\['a'\]\[1\].tags\[0\] has the type {type(value).__qualname__}\."):
         encode({"a": (0, Job(tags=[value]))}, "value", CLASSES)
 
 
 def test_a_key_is_checked_too():
-    with pytest.raises(TypeError, match=r"value\[0\] \(a key\) has the type complex"):
-        encode([{1j: 0}], "value")
+    with pytest.raises(TypeError, match=r"value\[0\] \(a key\) has the type range"):
+        encode([{range(3): 0}], "value")
 
 
 @pytest.mark.parametrize("wrap", [lambda value: (value,), lambda value: [value], lambda value: {0: value}])
