@@ -4,9 +4,9 @@ Until there is a snapshot, a restart replays the log. If __init__() or its argum
 replay would give old writes another effect. So it begins from the recorded state, as it would from a snapshot.
 An attribute that was added after a snapshot begins from its recorded value too.
 """
-import contextlib
 import os
 import threading
+from collections.abc import Callable
 from pathlib import Path
 
 from ._codec import NEWEST
@@ -40,23 +40,26 @@ class FirstState:
         if state.checksum != checksum and not self.warning:
             self.warning = "keeps the state's values, although __init__() now sets others. Change them with a write"
 
-    def record(self) -> None:
+    def record(self, warn: Callable[[str], None]) -> None:
         """Before the first write or save. Neither a full nor a hung disk may stop these."""
         if self._recorded in (self._data, None):
             return
         self._recorded = self._data
-        writer = threading.Thread(target=self._write, name="fairlead-first-state", daemon=False)
+        writer = threading.Thread(target=self._write, args=[warn], name="fairlead-first-state", daemon=False)
         try:
             writer.start()
             writer.join(DISK_WAIT_S)
         except RuntimeError:  # The process can start no more threads.
-            self._write()
+            self._write(warn)
 
-    def _write(self) -> None:
-        with contextlib.suppress(OSError):
+    def _write(self, warn: Callable[[str], None]) -> None:
+        try:
             new = self._path.with_suffix(".new")
             with open(new, "wb", opener=lambda name, flags: os.open(name, flags, 0o600)) as file:
                 file.write(self._data)
                 file.flush()
                 os.fsync(file.fileno())
             new.replace(self._path)
+        except OSError as error:
+            warn(f"cannot write {self._path}: {error.strerror}. Keep the values that __init__() sets until this "
+                 "member has a snapshot, or has restarted without this warning")

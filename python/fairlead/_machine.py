@@ -176,7 +176,7 @@ class Machine:
 
     def _begin_change(self, entry: Entry) -> None:
         if not self._has_applied and self.first_state:
-            self.first_state.record()
+            self.first_state.record(self._log.warning)
         self.thread, self._has_applied, self.state.index = threading.get_ident(), True, entry[2]
 
     def apply(self, pack: Pack, entry: Entry) -> list[Result] | str:
@@ -260,7 +260,7 @@ class Machine:
             if self._has_applied:
                 self.state.check_class()
             elif self.first_state and level != EMPTY_STATE_LEVEL:
-                self.first_state.record()
+                self.first_state.record(self._log.warning)
             with _without_collections():
                 data = self.state.save(_codec.format_at(level))
             self.checksum, self._size = self.state.checksum, len(data)

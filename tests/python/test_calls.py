@@ -275,6 +275,18 @@ def test_a_first_state_that_cannot_be_loaded_is_named_and_kept(open_one, tmp_pat
     assert not caplog.text and path.read_bytes()[:-1] == damaged
 
 
+@pytest.mark.parametrize("suffix, verb", [("", "load"), (".new", "write")])
+def test_a_first_state_that_the_disk_refuses_is_reported(open_one, tmp_path, caplog, suffix, verb):
+    path = tmp_path / "data" / "python-first-state"
+    with open_one(Store) as store:
+        store.add()
+    path.unlink()
+    path.with_suffix(suffix).mkdir()
+    with open_one(Store) as store:
+        assert store.add() == 2
+    assert f"cannot {verb} {path}: " in caplog.text and "Is a directory" in caplog.text
+
+
 def test_the_first_write_does_not_wait_for_a_hung_disk(open_one, tmp_path, monkeypatch):
     thawed = threading.Event()
     monkeypatch.setattr(os, "fsync", lambda file: thawed.wait())
