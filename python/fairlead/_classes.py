@@ -1,19 +1,13 @@
 """The classes whose objects a replicated class may store. A stored name only selects among them."""
 import collections
-import contextlib
 import enum
 import functools
-import inspect
 import operator
-import re
-import sys
-import types
-import typing
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from . import _native
-from ._determinism import LIBRARY
+from ._discovery import ALIASED, FAR, FAR_ALIASED, find_classes, is_of_library
 from ._library_types import FACTORIES, STORED, Copies, StateDefaultDict, StoredClass, is_constant, library_class
 from ._records import Record, StateError, fields_of, has_base_in_c
 
@@ -75,62 +69,6 @@ def _stored_class(cls: Any, save: Any, load: Any, name: str | None, on_unknown: 
     return StoredClass(name, record.save, functools.partial(object.__new__, cls), record.load, cls, layout)
 
 
-def _words_in(code: types.CodeType) -> set[str]:
-    return set(code.co_names).union(*(_words_in(inner) for inner in code.co_consts if inspect.iscode(inner)))
-
-
-def _look_up(namespace: Mapping[str, Any], words: set[str]) -> Iterator[Any]:
-    """Also finds `models.Job`."""
-    for word in words & namespace.keys():
-        value = namespace[word]
-        yield from _look_up(vars(value), words - {word}) if issubclass(type(value), types.ModuleType) else [value]
-
-
-def _is_of_library(cls: type, root: type) -> bool:
-    package, path = cls.__module__.partition(".")[0], getattr(sys.modules.get(cls.__module__), "__file__", None)
-    return package in ("builtins", "fairlead") or package != root.__module__.partition(".")[0] and (
-        "-packages/" in str(path) or str(path).startswith(LIBRARY))
-
-
-def _named_by(cls: type, is_of_library: bool) -> Iterator[Any]:
-    """What the class's module, body, methods and annotations name; for a library's class only its fields' types."""
-    namespace = dict(getattr(sys.modules.get(cls.__module__), "__dict__", {}))
-    body = [] if is_of_library else list(vars(cls).values())
-    yield from (value for value in [*namespace.values(), *body] if not is_of_library and issubclass(type(value), type))
-    body += [value.fget for value in body if type(value) is property]
-    functions: list[Any] = list(filter(inspect.isfunction, map(inspect.unwrap, filter(callable, body))))
-    words = set().union(*(_words_in(function.__code__) for function in functions))
-    for owner in (cls, *functions):
-        with contextlib.suppress(NameError):  # From Python 3.14 on, this reads names that may not exist yet.
-            annotations = list(inspect.get_annotations(owner).values())
-            words.update(re.findall(r"\w+", repr(annotations)))
-            yield from annotations
-    for cell in (cell for function in functions for cell in function.__closure__ or ()):
-        with contextlib.suppress(ValueError):  # The variable is not set yet.
-            value = cell.cell_contents  # slots=True leaves a twin of the class there.
-            yield from [value] if issubclass(type(value), type) and value.__qualname__ != cls.__qualname__ else []
-    yield from _look_up(namespace, words)
-
-
-def _find_classes(root: type, listed: list[type]) -> Iterator[type]:
-    """The records and enums that these classes name, and those that they name in turn."""
-    queue: list[Any] = [root, *listed]
-    seen: dict[int, Any] = {}
-    while queue:
-        value = queue.pop()
-        if id(value) in seen:
-            continue
-        seen[id(value)] = value
-        if issubclass(type(value), type):
-            is_found = issubclass(value, enum.Enum) or fields_of(value) is not None
-            if is_found and value not in root.__mro__ and value not in listed:
-                yield value
-            if is_found or value is root or value in listed or typing.is_typeddict(value):
-                queue += [named for base in value.__mro__ for named in _named_by(base, _is_of_library(base, root))]
-        elif type(value).__module__ in ("typing", "types"):
-            queue += [typing.get_origin(value), *typing.get_args(value)]
-
-
 class Classes(dict[type | str, StoredClass]):
     """Maps both types and stored names. `is_state`: the values that are loaded with it become part of the state."""
     notes = bytearray()  # For a call that is encoded with it: see _field_notes.py.
@@ -141,7 +79,8 @@ class Classes(dict[type | str, StoredClass]):
         on_unknown = self.unknown_fields.add if is_state else lambda field: None
         # These stay out of the dict, so that its layout does not depend on the calls so far.
         self._on_demand = functools.lru_cache(lambda key: library_class(key) or self._generic_model(key, on_unknown))
-        self._rivals: dict[str, list[type]] = {}
+        self._rivals: dict[str, dict[type, int]] = {}  # The found classes of each name, with their distances.
+        self.ties: list[str] = []  # Only warnings, because the program may store none of these classes.
         listed = [item if isinstance(item, Stored) else Stored(item)
                   for base in reversed(root.__mro__) for item in vars(base).get("__fairlead_types__", ())]
         if not all(isinstance(item.cls, type) for item in listed):
@@ -152,11 +91,22 @@ class Classes(dict[type | str, StoredClass]):
         for stored in (*STORED, defaults,
                        *(_stored_class(*item, on_unknown) for item in listed if item.cls not in self)):
             self._add(stored)
-        for cls in _find_classes(root, [item.cls for item in listed]):
-            self._rivals.setdefault(cls.__qualname__.rpartition("<locals>.")[2], []).append(cls)
-        for name, (cls, *others) in self._rivals.items():
-            if not others and name not in self:
-                self._add(_stored_class(cls, None, None, name, on_unknown))
+        for cls, distance in find_classes(root, [item.cls for item in listed]).items():
+            self._rivals.setdefault(cls.__qualname__.rpartition("<locals>.")[2], {})[cls] = distance
+        for name in sorted(self._rivals.keys() - self.keys()):
+            if nearest := self._choose(name):
+                self._add(_stored_class(nearest, None, None, name, on_unknown))
+
+    def _choose(self, name: str) -> type | None:
+        """The rival of an aliased class is reported too, because version 0.9.0 may have stored it."""
+        rivals = self._rivals[name]
+        cls, *others = (cls for cls in rivals if rivals[cls] == min(rivals.values()))
+        names = sorted(f"{rival.__module__}.{name}" for rival in rivals if others or rival.__module__ != "fairlead")
+        if others and rivals[cls] < FAR or {ALIASED, FAR_ALIASED} & {*rivals.values()} and names[1:]:
+            self.ties.append(f"finds several classes named {name} ({', '.join(names)}), and can store "
+                             f"{'none of them' if others else f'only {cls.__module__}.{name}'}. Add the one that is "
+                             f'stored {REMEDY}; a second one as fairlead.Stored(CLASS, name="...")')
+        return None if others else cls
 
     def _add(self, stored: StoredClass) -> None:
         if self.setdefault(stored.name, stored).cls is not stored.cls:
@@ -185,7 +135,7 @@ class Classes(dict[type | str, StoredClass]):
             raise TypeError(f"has the type {key.__module__}.{name}, and another class has that name too. Add it "
                             f'{REMEDY}, as fairlead.Stored({key.__name__}, name="...") if both are stored')
         is_simple = issubclass(key, enum.Enum) or fields_of(key) is not None or not (
-            has_base_in_c(key) or _is_of_library(key, self._root))
+            has_base_in_c(key) or is_of_library(key, self._root))
         raise TypeError(f"has the type {name}. To store that, add "
                         f"{name if is_simple else f'fairlead.Stored({name}, save, load)'} {REMEDY}")
 

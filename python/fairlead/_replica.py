@@ -92,6 +92,7 @@ class Replica(Generic[T]):
         self._log = _MemberLog(logging.getLogger("fairlead"), {"member": name})
         self._make_machine = functools.partial(Machine, cls, self._log, args, kwargs or {})
         machine = self._make_machine()
+        machine.state.report_ties()
         version = max(check_version("version", version), *(method.since for method in machine.methods.values()))
         members = _list_members(members)
         for option, text in {"name": name, "admin": admin, "listen": listen, "application": application,

@@ -62,6 +62,10 @@ class State:
         number = _number_for([CHECKSUM_VERSION, layout, self._classes.layout()], self._classes)
         self.checksum_format = 1 + number % 0xffff
 
+    def report_ties(self) -> None:
+        for tie in self._classes.ties:
+            self._log.warning("%s", tie)
+
     def check_class(self) -> None:
         if changed := self.class_data.find_changed():
             raise StateError(f"the class attribute {', '.join(sorted(changed))} has changed, and a snapshot holds only "

@@ -6,7 +6,6 @@ import enum
 import functools
 import pathlib
 import sys
-import types
 import typing
 
 import attrs
@@ -16,14 +15,7 @@ import fairlead
 from fairlead import _codec
 from fairlead._classes import Classes
 from support import Machine
-
-
-def module(source, **names):
-    """Imports the source, with `dataclass`, `fairlead` and these names."""
-    made = sys.modules[name] = types.ModuleType(name := f"module{len(sys.modules)}")
-    vars(made).update(names, dataclass=dataclasses.dataclass, fairlead=fairlead)
-    exec(source, vars(made))
-    return made
+from test_discovery import module
 
 
 def holder(*listed, **body):

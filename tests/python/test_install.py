@@ -103,9 +103,9 @@ def test_debians_python_installs_from_a_git_url(repository, tmp_path):
 
 
 def test_the_newest_setuptools_and_pydantic_work_with_the_source_archive(from_archive):
-    run_tests(from_archive, "values", "classes")
+    run_tests(from_archive, "values", "classes", "discovery")
     run(from_archive, "-c", PYDANTIC, cwd=from_archive.parent)
 
 
 def test_the_newest_python_passes_the_tests_with_the_same_wheel(wheel, tmp_path):
-    run_tests(install(conda("3.15"), tmp_path, "--no-index", wheel), "calls", "process")
+    run_tests(install(conda("3.15"), tmp_path, "--no-index", wheel), "calls", "process", "discovery")
