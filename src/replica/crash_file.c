@@ -97,6 +97,10 @@ void fl__replica_crash_file_open(struct fl__crash_file *crashes, int file)
 
 void fl__replica_crash_file_update(struct fl__crash_file *crashes)
 {
+    /* Without `skips_seen`, the next process would report that it had applied a skipped entry. */
+    if (crashes->is_open)
+        memcpy((char *)&content_of(crashes)->record + offsetof(struct fl__crashes, skips_seen),
+               &fields_of(crashes)->skips_seen, sizeof(fl_index));
     if (!crashes->is_replaying ||
         memcmp(&crashes->record, &content_of(crashes)->record, sizeof crashes->record) == 0)
         return;

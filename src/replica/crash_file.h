@@ -45,7 +45,7 @@ struct fl__crash_file {
 bool fl__replica_crash_file_read(struct fl__crash_file *crashes, struct fl_node_options *options);
 /* The node has locked the directory. Only the first call takes a descriptor of the file. */
 void fl__replica_crash_file_open(struct fl__crash_file *crashes, int file);
-/* Writes the record, if it has changed during the replay. */
+/* Writes the record, if it has changed during the replay. After that, it writes only `skips_seen`. */
 void fl__replica_crash_file_update(struct fl__crash_file *crashes);
 void fl__replica_crash_file_end_replay(struct fl__crash_file *crashes);
 /* For the applier. */

@@ -479,6 +479,7 @@ TEST(test_a_skip_suspends_timers_until_the_deadline_or_the_build_changes)
         faulty_snapshot(n);
         restart_with(n, "faulty", TROUBLE_FAILS);
         AWAIT(look(n)->report.is_timer_skipped);
+        assert_false(has_logged(n, "which it had applied"));
     }
     for (int n = 0; n < 3; n++) {
         for (int k = 0; k < 3; k++)
