@@ -43,7 +43,7 @@ void fl__bytes_describe(const void *data, size_t size, char *out, size_t out_siz
         return;
     }
     if (head.kind == FL__PACK_TIMER) {
-        (void)snprintf(out, out_size, "a deadline of the state has passed");
+        (void)snprintf(out, out_size, "a timer, whose deadline has passed");
         return;
     }
     if (head.kind == FL__PACK_DIGESTS) {

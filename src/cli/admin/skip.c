@@ -324,10 +324,13 @@ static void explain_skip(const struct skipping *skipping)
 {
     const struct fl__fatal_entry *entry = &skipping->entry;
     const struct fl__view *leader = &skipping->survey->views[skipping->survey->leader];
+    const bool is_replica = leader->has_application_version;
     say_entry(skipping);
     printf("  then   all nodes skip it, now and at every later start: its commands are never executed\n");
     if (leader->last > entry->index)
         printf("         the entries after it, up to %" PRIu64 ", are applied as usual\n", leader->last);
+    if (is_replica)
+        printf("         if it is a timer, no timer runs until the deadline or the build changes\n");
     if (leader->level < FL__SKIP_LEVEL)
         printf("         the cluster moves to level %d, and refuses version 0.1.0 from then on\n",
                FL__SKIP_LEVEL);
@@ -340,7 +343,7 @@ static void explain_skip(const struct skipping *skipping)
             "         if its client got a reply, that write is lost, and later ones may have other results\n");
     else
         printf("  risk   no node is known to have applied it%s\n",
-               entry->is_recorded ? "" : ". Version 0.1.0 kept no record of that");
+               entry->is_recorded || is_replica ? "" : ". Version 0.1.0 kept no record of that");
 }
 
 /* The leader may be new, or about to change. */

@@ -48,9 +48,12 @@ void fl__rules_machine_timers(const struct fl__exam *exam, const struct fl__view
     else
         fl__finding_say(out, "cause", "the deadline is invalid; the log of %s has the exception", view->name);
     fl__finding_say(out, "now", "reads and writes go on, but no timer runs");
-    fl__finding_say(
-        out, "do",
-        "change the deadline with a write, such as one that deletes the job; or start all members with a corrected build");
+    fl__finding_say(out, "do", "change the deadline with a write, such as one that deletes the job");
+    fl__finding_say(out, "or", "start all members with a corrected build, the leader last");
+    if (view->is_timer_skipped)
+        fl__finding_say(out, "",
+                        "if you set the option `build`, or have corrected only a shared library, "
+                        "give `build` a new value");
 }
 
 static void say_last_difference(const struct fl__view *view, struct fl__findings *out)
@@ -102,6 +105,7 @@ void fl__rules_machine_history(const struct fl__exam *exam, const struct fl__vie
         say_last_difference(view, out);
         fl__finding_say(out, "do", "let the members compare their states again: %s snapshot%s", exam->program,
                         exam->options);
+        fl__finding_say(out, "", "if they agree, a restart of %s after that ends this hint", view->name);
     }
     if (!view->answers || view->overruled == 0 || fl__survey_is_gone(&exam->survey, view))
         return;

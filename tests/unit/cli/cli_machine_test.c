@@ -258,6 +258,7 @@ TEST(test_suspended_timers_get_one_finding)
     assert_true(status_has(exam, "n2: timers are suspended"));
     ASSERT_FOUND(exam, 4057);
     assert_says("a timer was skipped");
+    assert_says("give `build` a new value");
 }
 
 TEST(test_the_last_difference_of_results_is_named_too)
@@ -269,5 +270,6 @@ TEST(test_the_last_difference_of_results_is_named_too)
         exam->survey.views[1].results_differ = first;
         ASSERT_FOUND(exam, FL__CODE_DIFFERENT);
         assert_says("The last is entry 40");
+        assert_says("a restart of n2 after that ends this");
     }
 }
