@@ -29,6 +29,7 @@ Reply = tuple[bytes, float]  # With the age of a read.
 GRACE = 1.0  # The member ends a call at its time-out, and knows the outcome. The caller gives up this much later.
 PAUSE = 0.05
 IDLE_MAX = 64
+DENIALS_MAX = 5  # A new socket denies its group for a moment, until the member has set its permissions.
 
 
 def _seconds_until(deadline: float) -> float:
@@ -88,7 +89,7 @@ class Client:
     def _call(self, kind: int, data: bytes, timeout_us: int) -> Generator[Wait, None, Reply]:
         if len(data) > REQUEST_SIZE_MAX:
             raise RefusedError(f"the call is larger than {REQUEST_SIZE_MAX >> 20} MiB; nothing was done", "FL_ETOOBIG")
-        deadline, process = time.monotonic() + timeout_us / 1e6, os.getpid()
+        deadline, process, denials = time.monotonic() + timeout_us / 1e6, os.getpid(), 0
         while os.getpid() == process:  # A greenlet lives on in a forked child, where it must not repeat its call.
             socket = idle = self._take_idle()
             may_be_applied = False
@@ -104,10 +105,8 @@ class Client:
                 self._idle.append((socket, process))
                 socket = None
                 return reply
-            except PermissionError:
-                raise RefusedError(f"this user may not open {self._path}. Start the member with a `socket_group` of "
-                                   "this user, and check the directories above the socket", "FL_EACCES") from None
             except OSError as error:
+                denials = denials + 1 if isinstance(error, PermissionError) else 0
                 if error.errno is None:  # A WaitTimeoutError, or a signal handler's error, perhaps after the last send.
                     raise
                 cause = f"the member at {self._path}: {error.strerror}"
@@ -118,7 +117,10 @@ class Client:
                 raise UnknownOutcomeError(f"no reply from {cause}; the write is applied once or never", "FL_EUNKNOWN")
             if idle is None:
                 yield None, False, min(PAUSE, max(deadline - time.monotonic(), 0))
-            if time.monotonic() >= deadline:
+            if time.monotonic() >= deadline or denials > DENIALS_MAX:
+                if denials:
+                    raise RefusedError(f"this user may not open {self._path}. Start the member with a `socket_group` "
+                                       "of this user, and check the directories above the socket", "FL_EACCES")
                 raise RefusedError(f"cannot reach {cause}; nothing was done. Check that it runs, with this path as "
                                    "its `socket`", "FL_EUNAVAILABLE")
         raise UnknownOutcomeError("the process has forked during the call, which its parent completes", "FL_EUNKNOWN")

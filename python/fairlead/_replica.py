@@ -21,7 +21,7 @@ from ._first_state import FirstState
 from ._machine import Machine
 from ._methods import check_version
 from ._proxy import make_proxy
-from ._server import Server
+from ._server import Server, make_directories
 from ._socket import resolve
 from ._status import Watcher
 from ._waiting import Connection, Status, to_microseconds
@@ -99,6 +99,8 @@ class Replica(Generic[T]):
                              "release": release, "build": build}.items():
             if not isinstance(text, str | None):
                 raise TypeError(f"`{option}` must be a str, not {text!r}")
+        if socket is not None:  # Clients must pass the directories that the socket shares with the data.
+            make_directories(os.path.commonpath([Path(resolve(socket)).parent, Path(directory).absolute().parent]))
         Path(directory).parent.mkdir(parents=True, exist_ok=True)
         self._directory = Path(directory).absolute()
         self._lines, _ = _native.create_inbox(False)
@@ -176,7 +178,7 @@ class Replica(Generic[T]):
         server = None
         try:
             if self._serve:
-                server = self._after_predecessor(self._serve, connection, self._machine.check_call)
+                server = self._after_predecessor(self._serve, connection, self._machine.check_call, self._log.warning)
             self._opened.set_result(connection)
             while not self._is_closing:
                 self._forward_log(60000)

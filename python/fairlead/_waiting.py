@@ -14,7 +14,7 @@ from ._errors import Error, error_for
 NO_LIMIT_US = 2**64 - 1
 SLICE_MS = 100  # Between two slices of a wait, Python runs signal handlers. It does so only on the main thread.
 # The replica ends a call at its time-out, and knows whether the outcome is definite. If a slow method blocks the
-# replica's thread, the caller gives up this much later.
+# replica's thread, the caller gives up this much later. That limit omits suspends, in which no thread can answer.
 GRACE = 0.25
 RENEWAL_US = 600_000_000  # See OpenRead.
 TICKET_SIZE = 8
@@ -46,6 +46,11 @@ def to_microseconds(name: str, seconds: float | None) -> int:
     if seconds is not None and (isinstance(seconds, str) or not seconds > 0):
         raise ValueError(f"`{name}` must be more than 0 seconds, not {seconds!r}")
     return NO_LIMIT_US if seconds is None else math.ceil(min(seconds * 1e6, NO_LIMIT_US))
+
+
+def _library_time_us() -> int:
+    """The clock of the library's time-outs. Unlike time.monotonic(), it counts the time of a suspend."""
+    return time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1000
 
 
 def _overdue(is_read: bool) -> Error:
@@ -181,7 +186,7 @@ class OpenRead:
         self._kind = _native.LOCAL_READ if is_local else _native.READ
         self._ticket = next(_tickets).to_bytes(TICKET_SIZE)
         self._query = self._ticket + data
-        self._left_us = timeout_us
+        self._deadline_us = _library_time_us() + timeout_us
 
     def __enter__(self) -> "OpenRead":
         self._connection.reads[self._ticket] = self
@@ -192,9 +197,10 @@ class OpenRead:
 
     def _next_timeout_us(self) -> int:
         """The last time-out is no short rest, in which the read might not even be confirmed."""
-        timeout_us = RENEWAL_US if self._left_us > 2 * RENEWAL_US else self._left_us
-        self._left_us -= timeout_us
-        self._renewal = time.monotonic() + timeout_us / 1e6 if self._left_us else math.inf
+        now_us = _library_time_us()
+        left_us = max(self._deadline_us - now_us, 1)
+        timeout_us = RENEWAL_US if left_us > 2 * RENEWAL_US else left_us
+        self._renewal_us = now_us + timeout_us
         return timeout_us
 
     def call(self) -> bytes:
@@ -202,7 +208,7 @@ class OpenRead:
             try:
                 return self._connection.call(self._kind, self._query, self._next_timeout_us())
             except Error:
-                if time.monotonic() < self._renewal:
+                if not self._renewal_us <= _library_time_us() < self._deadline_us:
                     raise
 
     async def call_async(self) -> bytes:
@@ -210,5 +216,5 @@ class OpenRead:
             try:
                 return await self._connection.call_async(self._kind, self._query, self._next_timeout_us())
             except Error:
-                if time.monotonic() < self._renewal:
+                if not self._renewal_us <= _library_time_us() < self._deadline_us:
                     raise

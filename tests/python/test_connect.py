@@ -2,6 +2,7 @@
 import asyncio
 import contextlib
 import dataclasses
+import errno
 import grp
 import math
 import os
@@ -9,12 +10,13 @@ import random
 import socket
 import stat
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 import fairlead
-from fairlead import _client, _codec, _server
+from fairlead import _client, _codec, _server, _waiting
 from fairlead._socket import HELLO, LOCAL_READ, MAGIC, READ, REPLY, REQUEST, WRITE
 from support import PATIENCE, wait_for
 
@@ -258,17 +260,123 @@ def test_bad_requests_get_an_error_and_never_reach_the_log(open_one, path, count
     assert 0 < applied == counter.add() - 1
 
 
-def test_stalled_clients_and_waiting_reads_make_room_at_the_limits(open_one, path, counter, threads, monkeypatch):
-    monkeypatch.setattr(_server, "CONNECTIONS_MAX", 3)
-    monkeypatch.setattr(_server, "BUFFERED_SIZE_MAX", 3 << 20)
+@pytest.mark.parametrize("umask", [0, 0o077])
+def test_modes_hold_under_any_umask_before_a_client_can_connect(tmp_path, monkeypatch, umask):
+    path, group, seen = tmp_path / "a/b/s", os.getgid() if os.getuid() else 4242, []
+
+    def listen(self, backlog):
+        seen.extend([self.getsockname(), path.stat().st_gid])
+        seen.extend(file.stat().st_mode & 0o777 for file in (path, *path.parents[:2]))
+        _server._remove_if_stale(str(path))  # Another member starts at this moment.
+        seen.append(path.exists())
+        socket.SocketType.listen(self, backlog)
+
+    monkeypatch.setattr(_server.Socket, "listen", listen)
+    previous = os.umask(umask)
+    try:
+        fairlead.Replica(Counter, tmp_path / "a/data", "n1", f"n1=127.0.0.1:{PORT}", socket=path,
+                         socket_group=str(group)).close()
+    finally:
+        os.umask(previous)
+    assert seen == [str(path), group, 0o660, 0o755, 0o755, True]
+
+
+def test_only_a_lasting_denial_refuses_a_call(open_one, path, counter, monkeypatch):
+    def connect(self, address):
+        if next(denials, False):
+            raise OSError(errno.EACCES, "denied")
+        socket.SocketType.connect(self, address)
+
+    denials = iter([True] * (_client.DENIALS_MAX + 2))
     open_one(Counter, socket=path)
-    deaf, slow = greeted(path), greeted(path)
+    monkeypatch.setattr(_client.Socket, "connect", connect)
+    with pytest.raises(fairlead.RefusedError) as raised:
+        counter.add()
+    assert (raised.value.code, counter.add()) == ("FL_EACCES", 1)
+
+
+def test_a_lost_socket_is_bound_again_but_replaces_no_other(open_one, path, counter, tmp_path, monkeypatch, caplog):
+    monkeypatch.setattr(_server, "CHECK_INTERVAL", 0.01)
+    with open_one(Counter, socket=path):
+        with socket.create_server(str(tmp_path / "other"), family=socket.AF_UNIX):
+            (tmp_path / "other").rename(path)
+            wait_for(lambda: "in use by another process" in caplog.text)
+            path.unlink()
+        assert counter.add() == 1
+        assert "its file was removed" in caplog.text and stat.S_IMODE(path.stat().st_mode) == 0o600
+    assert not path.exists()
+
+
+def test_waiting_reads_keep_their_connections_at_the_limit(open_one, path, counter, threads, monkeypatch, caplog):
+    monkeypatch.setattr(_server, "CONNECTIONS_MAX", 3)
+    monkeypatch.setattr(_server, "ADMISSION_TIMEOUT", PATIENCE)
+    monkeypatch.setattr(_server, "STALL_TIMEOUT", 2 * PATIENCE)
+    replica = open_one(Counter, socket=path)
+    others = [fairlead.connect(Counter, path, timeout=PATIENCE) for _ in range(8)]
+    assert sorted(threads.map(lambda other: other.add(), others)) == list(range(1, 9))
+    readers = [threads.submit(counter.reach, 9) for _ in range(2)]
+    wait_for(lambda: len(replica._machine.reads) == 2)
+    tickets = set(replica._machine.reads)
+    with pytest.raises(fairlead.RefusedError, match="3 connections are busy"):
+        counter.reach(9)
+    with greeted(path), monkeypatch.context() as patch, pytest.raises(fairlead.RefusedError) as raised:
+        patch.setattr(_server, "ADMISSION_TIMEOUT", 0.05)
+        counter.add()
+    assert raised.value.code == "FL_EFULL" and caplog.text.count("refuses calls") == 1
+    monkeypatch.setattr(_server, "SURPLUS_READ_TIMEOUT_US", PATIENCE * 10**6)
+    assert counter.reach(0) == 8 and set(replica._machine.reads) == tickets
+    assert [counter.add()] + [reader.result() for reader in readers] == [9] * 3
+
+
+def test_clients_that_read_keep_their_replies_while_new_calls_wait(open_one, path, counter, threads, monkeypatch):
+    monkeypatch.setattr(_server, "BUFFERED_SIZE_MAX", 3 << 20)
+    monkeypatch.setattr(_server, "STALL_TIMEOUT", PATIENCE)
+    open_one(Counter, socket=path)
+    with greeted(path) as first, greeted(path) as second:
+        sizes = {}
+        for raw in (first, second):
+            raw.sendall(request(READ, call("repeat", b"x", 2 << 20)))
+            sizes[raw] = REPLY.unpack(raw.recv(REPLY.size))[3]
+        patient, hasty = threads.submit(counter.add), greeted(path)
+        hasty.sendall(REQUEST.pack(MAGIC, WRITE, 1000, len(call("add"))) + call("add"))
+        assert read_to_end(hasty)[REPLY.size:].startswith(b"FL_EFULL ")
+        assert fairlead.status(counter, PATIENCE).term > 0 and not patient.done()
+        for raw, size in sizes.items():
+            with raw.makefile("rb") as reply:
+                assert len(reply.read(size)) == size
+        assert patient.result() == 1
+
+
+@pytest.mark.parametrize("limit", ["CONNECTIONS_MAX", "BUFFERED_SIZE_MAX"])
+def test_stalled_clients_make_room_at_the_limits(open_one, path, counter, monkeypatch, limit):
+    for name, value in {limit: 1, "STALL_TIMEOUT": 0.05, "ADMISSION_TIMEOUT": PATIENCE}.items():
+        monkeypatch.setattr(_server, name, value)
+    monkeypatch.setattr(_server, "CHECK_INTERVAL", 0.01)
+    monkeypatch.setattr(_server, "SURPLUS_READ_TIMEOUT_US", PATIENCE * 10**6)
+    open_one(Counter, socket=path)
+    deaf = greeted(path)
     deaf.sendall(request(READ, call("repeat", b"x", 2 << 20)))
     assert deaf.recv(4) == MAGIC
     assert counter.add() == 1
-    slow.sendall(request(WRITE, call("add", bytes(2 << 20)))[:-1])
     assert len(read_to_end(deaf)) < 2 << 20
-    readers = [threads.submit(counter.reach, 2) for _ in range(5)]
-    assert read_to_end(slow) == b""
+    slow = greeted(path)
+    slow.sendall(request(WRITE, call("add", bytes(2 << 20)))[:100])
     assert counter.add() == 2
-    assert [reader.result() for reader in readers] == [2] * 5
+    assert read_to_end(slow) == b""
+
+
+@pytest.mark.parametrize("timeout, submitted", [(None, [600, 600, 600]), (1500, [600, 500])])
+def test_a_suspend_counts_towards_the_time_out_of_a_read(monkeypatch, timeout, submitted):
+    seen = []
+
+    class Suspended(_waiting.Connection):
+        def call(self, kind, data, timeout_us):
+            seen.append(timeout_us / 1e6)
+            if len(seen) < 3:
+                raise fairlead.WaitTimeoutError("after a suspend of 1,000 seconds")
+            return b""
+
+    monkeypatch.setattr(time, "clock_gettime_ns", lambda clock: len(seen) * 10**12 * (clock == time.CLOCK_BOOTTIME))
+    with pytest.raises(fairlead.WaitTimeoutError) if timeout else contextlib.nullcontext():
+        Suspended(None, {}).read(b"", _waiting.to_microseconds("timeout", timeout), False)
+    assert seen == submitted
