@@ -43,6 +43,11 @@ def _codes_in(code: types.CodeType) -> list[types.CodeType]:
     return [code, *(inner for value in code.co_consts if inspect.iscode(value) for inner in _codes_in(value))]
 
 
+@functools.lru_cache(1024)  # dis is slow, and each open searches three times.
+def _instructions_of(code: types.CodeType) -> list[tuple[str, Any]]:
+    return [(one.opname, one.argval) for inner in _codes_in(code) for one in dis.get_instructions(inner)]
+
+
 def _guess(namespace: Mapping[str, Any], words: set[str]) -> Iterator[Any]:
     """Tries the words in each order. Data of version 0.9.0 may have a class that only this finds."""
     for word in words & namespace.keys():
@@ -60,12 +65,12 @@ def _used_by(function: Any, namespace: Mapping[str, Any], owner: Any) -> Iterato
     if not inspect.isfunction(function):
         return
     value = None
-    for step in (step for code in _codes_in(function.__code__) for step in dis.get_instructions(code)):
-        if step.opname in ("LOAD_ATTR", "LOAD_METHOD"):
-            yield (value := _attribute(value, step.argval))
-        elif step.opname in ("LOAD_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"):
-            yield (value := namespace.get(step.argval))
-        elif step.opname != "EXTENDED_ARG":
+    for operation, name in _instructions_of(function.__code__):
+        if operation in ("LOAD_ATTR", "LOAD_METHOD"):
+            yield (value := _attribute(value, name))
+        elif operation in ("LOAD_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"):
+            yield (value := namespace.get(name))
+        elif operation != "EXTENDED_ARG":
             value = None
     for cell in function.__closure__ or ():
         with contextlib.suppress(ValueError):  # The variable is not set yet.
@@ -135,6 +140,7 @@ def _links_of(value: Any, root: type, listed: list[type]) -> Links:
         yield ANNOTATED, [typing.get_origin(value), *typing.get_args(value)]
 
 
+@functools.cache
 def _extend(distance: int, step: int) -> int:
     """A path is at least as long as its longest step."""
     shorter, longer = sorted((NEIGHBOR if distance == BESIDE else distance, step))
