@@ -5,7 +5,8 @@ from ._client import connect, status
 from ._command import Command, command
 from ._errors import (Error, MethodError, NoResultError, NotYet, OpenError, RefusedError, UnknownOutcomeError,
                       WaitTimeoutError)
-from ._methods import Method, deadline, read, timer, write
+from ._memory import advance, in_memory
+from ._methods import Method, deadline, read, setter, timer, write
 from ._proxy import Call, LocalResult
 from ._replica import TLS, Replica
 from ._waiting import Status
@@ -13,7 +14,7 @@ from ._waiting import Status
 __version__ = _native.FL_VERSION_STRING
 __all__ = ["TLS", "Call", "Command", "Error", "LocalResult", "Method", "MethodError", "NoResultError", "NotYet",
            "OpenError", "RefusedError", "Replica", "Status", "Stored", "UnknownOutcomeError", "WaitTimeoutError",
-           "command", "connect", "deadline", "read", "status", "timer", "write"]
+           "advance", "command", "connect", "deadline", "in_memory", "read", "setter", "status", "timer", "write"]
 
 for _name in __all__:  # Tracebacks and help() show the public names.
     globals()[_name].__module__ = __name__

@@ -9,12 +9,12 @@ from random import Random
 class Command:
     """What methods use in place of `time`, `datetime`, `random` and `uuid`. A write gets the same on all members.
 
-    A unit test without a cluster makes its own: `with fairlead.Command(monotonic=5.0): lock.acquire("a")`.
+    A unit test of a plain instance makes its own: `with fairlead.Command(monotonic=5.0): lock.acquire("a")`.
     """
 
     def __init__(self, monotonic: float = 0.0, time: float = 0.0, index: int = 0, lowest_version: int = 1,
-                 seed: int | None = 0, restored_us: int = 0) -> None:
-        self.monotonic = monotonic  # Seconds, for durations. It never goes back, and is no date.
+                 seed: int | None = None, restored_us: int = 0) -> None:
+        self.monotonic = monotonic  # Seconds, for durations. It never goes back along the log, and is no date.
         self.time = time  # Seconds since 1970, UTC.
         self.index = index  # Of the log entry. Several writes may share one.
         self.lowest_version = lowest_version  # With which the members have last started.
@@ -35,7 +35,7 @@ class Command:
 
     def uuid4(self) -> uuid.UUID:
         """Another UUID at each call. A replay must give the same ones, so this formula never changes."""
-        if self._seed is None:  # A read.
+        if self._seed is None:  # A read, or a unit test's own Command.
             return uuid.uuid4()
         self._uuid_count += 1
         digest = hashlib.sha256(f"{self._seed} {self.index} {self._uuid_count}".encode()).digest()
@@ -57,6 +57,6 @@ def command() -> Command:
     found = current.get()
     if found is None:
         raise RuntimeError("fairlead.command() works only within a method that is marked with @fairlead.write, "
-                           "@fairlead.read or @fairlead.timer. In a unit test, call the method within "
-                           "`with fairlead.Command():`")
+                           "@fairlead.read or @fairlead.timer. In a unit test, use fairlead.in_memory(), or call the "
+                           "method within `with fairlead.Command():`")
     return found

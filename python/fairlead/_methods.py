@@ -62,7 +62,7 @@ def _is_ordinary(function: Callable[..., object], may_yield: bool) -> bool:
 def _check_function(function: Callable[..., object], may_yield: bool = False) -> None:
     if isinstance(function, property):
         raise TypeError("a property needs no mark, because its getter is a read. To mark its setter, put "
-                        "@fairlead.write below @NAME.setter")
+                        "@fairlead.setter below @NAME.setter")
     if not _is_ordinary(function, may_yield):
         raise TypeError(f"{function!r} cannot be replicated: mark an ordinary method, without `async`. Only a read "
                         "may `yield`")
@@ -91,10 +91,11 @@ class Method(Generic[P, R]):
             return cast("Call[P, R]", functools.partial(self, instance))  # Only a call raises.
         return cast("Call[P, R]", self if instance is None else self.function.__get__(instance, owner))
 
-    def __call__(self, instance: Any, /, *args: P.args, **kwargs: P.kwargs) -> R:
+    def __call__(self, /, *args: Any, **kwargs: Any) -> R:
+        """The first argument is the instance. pyright ignores __get__() in len(proxy), so it must not be required."""
         if not self.is_read:
-            _check_write(instance, self.function)
-        return self.function(instance, *args, **kwargs)
+            _check_write(args[0] if args else self, self.function)
+        return self.function(*args, **kwargs)
 
 
 @overload
@@ -109,6 +110,11 @@ def write(function: Any = None, /, *, since: int = 1) -> Any:
     `since` is the version that has added the method. Calls are refused until all members run that version.
     """
     return functools.partial(write, since=since) if function is None else Method(function, False, since)
+
+
+def setter(function: Callable[[S, R], None], /) -> Callable[[S, R], None]:
+    """The same as @write, for a property's setter. pyright accepts only a function there."""
+    return write(function)
 
 
 def read(function: Callable[Concatenate[Any, P], R], /) -> Method[P, R]:

@@ -96,9 +96,11 @@ def make_proxy(cls: type[T], connection: Connection, timeout: float | None) -> T
         return properties[name]()
 
     def put(proxy: object, name: str, value: object) -> None:
+        if name in calls and callable(value):  # A test replaces a method, as with monkeypatch.
+            return object.__setattr__(proxy, name, value)
         if name + "=" not in properties:
-            raise AttributeError(f"cannot set `{name}`: only a method or a property's setter with @fairlead.write "
-                                 "can change the state")
+            raise AttributeError(f"cannot set `{name}`: only a method with @fairlead.write, or a property with "
+                                 "@fairlead.setter, can change the state")
         properties[name + "="](value)
 
     return cast(T, type(cls.__name__, (), {**calls, "__getattr__": get, "__setattr__": put,
