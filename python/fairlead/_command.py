@@ -4,6 +4,7 @@ import uuid
 from contextvars import ContextVar
 from datetime import UTC, datetime
 from random import Random
+from types import EllipsisType
 
 
 class Command:
@@ -13,14 +14,14 @@ class Command:
     """
 
     def __init__(self, monotonic: float = 0.0, time: float = 0.0, index: int = 0, lowest_version: int = 1,
-                 seed: int | None = None, restored_us: int = 0) -> None:
+                 seed: int | None | EllipsisType = ..., restored_us: int = 0) -> None:
         self.monotonic = monotonic  # Seconds, for durations. It never goes back along the log, and is no date.
         self.time = time  # Seconds since 1970, UTC.
         self.index = index  # Of the log entry. Several writes may share one.
         self.lowest_version = lowest_version  # With which the members have last started.
         self.restored_us = restored_us  # The date of the last restore, in microseconds. 0: none, or this is a read.
-        self._seed = seed
-        self._random: Random | None = None
+        self._seed = None if seed is ... else seed  # By default, UUIDs are new, but random numbers are repeatable.
+        self._random: Random | None = Random(0) if seed is ... else None
         self._uuid_count = 0
 
     @property

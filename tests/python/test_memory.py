@@ -82,6 +82,7 @@ def test_two_commands_of_a_plain_instance_get_different_uuids():
         with fairlead.Command():
             shop.place(["tea"])
     assert len(shop.orders) == 2
+    assert fairlead.Command().random.random() == fairlead.Command(seed=0).random.random()
 
 
 def test_each_timer_runs_at_its_deadline():
