@@ -60,7 +60,7 @@ bool fl__pack_get_head(const void *data, size_t size, struct fl__pack_head *out)
         count * FL__PACK_DIGEST_SIZE > size - FL__PACK_HEAD_SIZE)
         return false;
     if (out->kind == FL__PACK_TIMER)
-        return bytes[3] == 2 && (out->session | out->floor) == 0 && size == FL__PACK_HEAD_SIZE;
+        return bytes[3] == 2 && out->session == 0 && size == FL__PACK_HEAD_SIZE;
     if (out->kind == FL__PACK_DIGESTS)
         return bytes[3] == 2 && out->number == 0 && size == FL__PACK_HEAD_SIZE + count * FL__PACK_DIGEST_SIZE;
     return out->kind == FL__PACK_COMMANDS && bytes[3] == (count > 0 ? 2 : 1) && out->number < INT64_MAX &&

@@ -7,7 +7,8 @@
  *      0  3  F1 52 50
  *      3  1  the format's version: 1; or 2 for a pack with digests and for a timer, from level 16 on
  *      4  1  kind: 1 registers a session, 2 is a pack, 3 is a pack that has only digests, and no number,
- *           4 runs the timer; the rest is zero, but from level 17 on the field at 13 has the leader's build
+ *           4 runs the timer; the rest is zero, but from level 17 on the field at 13 has the leader's build,
+ *           and the field at 21 has the entry after which the leader found the deadline
  *      5  8  a pack's session         | the session that this one replaces; 0: none
  *     13  8  the pack's number        | a random number of the process
  *     21  8  the lowest open number   | 0

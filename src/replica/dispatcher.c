@@ -167,8 +167,9 @@ static void apply_entry(struct fl__dispatcher *dispatcher, struct fl__batch_task
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_APPLY);
     fl__sessions_apply(sessions, &dispatcher->application, &task->batch->entries[place], bytes, self);
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NONE);
-    if (task->has_timers || sessions->skipped_timer.is_set || !task->batch->entries[place].data)
-        fl__timer_apply(dispatcher, &task->batch->entries[place], bytes);
+    if (task->has_timers || sessions->skipped_timer.is_set || sessions->invalid_since != 0 ||
+        !task->batch->entries[place].data)
+        fl__timer_apply(dispatcher, task->batch, place, bytes);
     if (sessions->check.difference.index != 0 && !sessions->check.difference.must_stop)
         post_difference(dispatcher);
 }

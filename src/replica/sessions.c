@@ -62,7 +62,7 @@ static uint32_t place_of(const struct fl__sessions *sessions, fl_id member)
 void fl__sessions_clear(struct fl__sessions *sessions)
 {
     fl__sessions_retain(sessions, NULL, 0);
-    sessions->applied = 0;
+    sessions->applied = sessions->invalid_since = 0;
     sessions->has_digests = sessions->has_lowest_version = false;
     sessions->lowest_version = 0;
     sessions->skipped_timer = (struct fl__skipped_timer){0};

@@ -51,6 +51,7 @@ struct fl__sessions {
     bool has_lowest_version;
     uint32_t lowest_version;
     struct fl__skipped_timer skipped_timer;
+    fl_index invalid_since; /* Not saved. The deadline was invalid after each entry from this one on; or 0. */
     uint32_t count;
     struct fl__session list[FL__SESSIONS_MAX]; /* The oldest first. */
     /* The configuration at the next entry, which the caller sets. The table can also have sessions of others:

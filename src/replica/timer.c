@@ -18,6 +18,10 @@ static uint64_t ask_deadline(struct fl__dispatcher *dispatcher)
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NEXT_TIMER);
     const uint64_t deadline_us = dispatcher->application.next_timer(dispatcher->application.state);
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NONE);
+    if (deadline_us != FL__DEADLINE_INVALID)
+        dispatcher->sessions.invalid_since = 0;
+    else if (dispatcher->sessions.invalid_since == 0)
+        dispatcher->sessions.invalid_since = dispatcher->sessions.applied;
     return deadline_us;
 }
 
@@ -39,7 +43,7 @@ static void pause_if_overdue(struct fl__dispatcher *dispatcher, const struct fl_
             deadline_us, entry->time_us);
 }
 
-static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *entry)
+static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *entry, fl_index found_at)
 {
     const struct fl_application *application = &dispatcher->application;
     struct fl__sessions *sessions = &dispatcher->sessions;
@@ -48,7 +52,12 @@ static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *
                        "the entry runs a timer, and this version of the program has no timer()");
         return;
     }
-    if (ask_deadline(dispatcher) > entry->time_us)
+    const uint64_t deadline_us = ask_deadline(dispatcher);
+    if (deadline_us == FL__DEADLINE_INVALID && found_at > sessions->check.last_void &&
+        (sessions->invalid_since <= found_at || found_at + 1 == entry->index)) /* T6 */
+        (void)snprintf(sessions->failure, sizeof sessions->failure,
+                       "the entry runs a timer whose deadline is valid on the leader, but invalid here");
+    if (deadline_us > entry->time_us)
         return;
     const struct fl_command now = {.data = "",
                                    .time_us = entry->time_us,
@@ -67,16 +76,36 @@ static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *
         (void)snprintf(sessions->failure, sizeof sessions->failure, "timer() returned false");
 }
 
-void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_entry *entry,
+/* Whether the leader has found the deadline of the batch's next timer after the entry at this place. */
+static bool is_named_by_timer(struct fl__replica_timer *timer, const struct fl_batch *batch, uint32_t place)
+{
+    const fl_index index = batch->entries[place].index;
+    struct fl__pack_head head;
+    if (place > 0 && index < timer->next_entry)
+        return index == timer->next_found_at;
+    timer->next_found_at = 0;
+    while (++place < batch->count && timer->next_found_at == 0) {
+        const struct fl_entry *entry = &batch->entries[place];
+        timer->next_entry = entry->index;
+        if (entry->data && fl__pack_get_head(entry->data, entry->size, &head) && head.kind == FL__PACK_TIMER)
+            timer->next_found_at = head.floor;
+    }
+    return index == timer->next_found_at;
+}
+
+void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_batch *batch, uint32_t place,
                      struct fl_io_buffer bytes)
 {
+    const struct fl_entry *entry = &batch->entries[place];
     struct fl__skipped_timer *skipped = &dispatcher->sessions.skipped_timer;
     struct fl__pack_head head;
     const bool is_timer = fl__pack_get_head(bytes.data, bytes.size, &head) && head.kind == FL__PACK_TIMER;
     if (is_timer && entry->data)
-        run_timer(dispatcher, entry);
+        run_timer(dispatcher, entry, head.floor);
     if (!dispatcher->application.timer || dispatcher->sessions.failure[0])
         return;
+    if (is_named_by_timer(&dispatcher->timer, batch, place) || dispatcher->sessions.invalid_since != 0)
+        (void)ask_deadline(dispatcher); /* Updates `invalid_since`. */
     if (is_timer && !entry->data)
         *skipped = (struct fl__skipped_timer){true, ask_deadline(dispatcher), head.build};
     if (skipped->is_set &&
@@ -95,7 +124,7 @@ struct fl__timer_due fl__timer_find_due(struct fl__dispatcher *dispatcher)
         fl__supervisor_note(dispatcher, FL__CALLBACK_TIMER, NULL);
     }
     return (struct fl__timer_due){deadline_us > paused_until_us ? deadline_us : paused_until_us,
-                                  dispatcher->sessions.skipped_timer};
+                                  dispatcher->sessions.skipped_timer, dispatcher->sessions.applied};
 }
 
 /* --------------------------------------------------------------------------------------------- the engine */
@@ -169,8 +198,12 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
                            node->applier.applied < fl__roster_skip_decided(&node->roster, UINT64_MAX);
     if (is_behind || fl__dispatcher_now(dispatcher) < timer->retry_at || !has_level(dispatcher))
         return PAUSE_US;
-    const uint64_t build = fl__node_level(node) >= FL__LEVEL_RELEASES ? timer->build : 0;
-    fl__pack_put_head(timer->entry, &(struct fl__pack_head){.kind = FL__PACK_TIMER, .build = build});
+    struct fl__pack_head head = {.kind = FL__PACK_TIMER};
+    if (fl__node_level(node) >= FL__LEVEL_RELEASES) {
+        head.build = timer->build;
+        head.floor = due->index;
+    }
+    fl__pack_put_head(timer->entry, &head);
     timer->is_sent = fl_node_propose(node, &timer->request, timer->entry, sizeof timer->entry) == FL_OK;
     return timer->is_sent ? UINT64_MAX : PAUSE_US;
 }

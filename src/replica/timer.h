@@ -9,7 +9,10 @@
  *   T4  An entry with an unknown outcome is not repeated until the state has reached it. Otherwise a slow
  *       callback on the leader would cause one entry in each request time-out.
  *   T5  After a timer's entry was skipped, the leader appends no other while the deadline stays the same and
- *       a member is known to run the build that wrote it. This rule changes the meaning of no entry. */
+ *       a member is known to run the build that wrote it. This rule changes the meaning of no entry.
+ *   T6  An invalid deadline counts as none, because a write may have made it invalid after the leader looked.
+ *       But a member stops at a timer's entry if its deadline was already invalid where the leader found a
+ *       valid one. Its program or its machine differs then, and other members run the timer. */
 #ifndef FL_REPLICA_TIMER_H
 #define FL_REPLICA_TIMER_H
 
@@ -25,6 +28,7 @@ struct fl__dispatcher;
 struct fl__timer_due {
     uint64_t time_us; /* On the log's clock; UINT64_MAX: there is no deadline. */
     struct fl__skipped_timer skipped;
+    fl_index index; /* The last entry of the state that has this deadline. */
 };
 
 struct fl__replica_timer {
@@ -41,6 +45,8 @@ struct fl__replica_timer {
     /* The applier's. */
     uint64_t paused_until_us; /* See T3. On the log's clock. */
     bool has_named_overdue;
+    /* For T6: the batch's next timer entry, and the entry that it names. */
+    fl_index next_entry, next_found_at;
 
     /* Under the lock. */
     struct fl__timer_due due;
@@ -48,7 +54,7 @@ struct fl__replica_timer {
 
 /* The applier, without the lock. The first applies an entry if it is a timer's, and may set the failure of
  * the sessions. The second returns the next value of `due`. */
-void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_entry *entry,
+void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_batch *batch, uint32_t place,
                      struct fl_io_buffer bytes);
 struct fl__timer_due fl__timer_find_due(struct fl__dispatcher *dispatcher);
 

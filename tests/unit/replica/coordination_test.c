@@ -491,3 +491,21 @@ TEST(test_a_skip_suspends_timers_until_the_deadline_or_the_build_changes)
         AWAIT(faulty_read(n) == 4 && !look(n)->report.is_timer_skipped);
     faulty_end();
 }
+
+static uint64_t return_invalid_deadline(void *state)
+{
+    (void)state;
+    return FL__DEADLINE_INVALID;
+}
+
+TEST(test_a_member_whose_own_deadline_is_invalid_does_not_leave_a_timer_out)
+{
+    begin(3);
+    faulty_stop(2);
+    set_timer(0, 0);
+    AWAIT(faulty_read(0) == 1);
+    faulty[2].application.next_timer = return_invalid_deadline;
+    faulty_start(2);
+    AWAIT(strstr(look(2)->status.damage, "invalid here"));
+    faulty_end();
+}

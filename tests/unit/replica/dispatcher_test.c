@@ -416,3 +416,49 @@ TEST(test_the_pause_of_a_crashing_callback_doubles_up_to_640_s)
         end();
     }
 }
+
+static uint64_t next_timer(void *state)
+{
+    return *(uint8_t *)state == 'x' ? FL__DEADLINE_INVALID : 0;
+}
+
+static bool timer(void *state, const struct fl_command *command)
+{
+    (void)state, (void)command;
+    return true;
+}
+
+/* Applies one batch, whose last entry is a timer's. Each letter is the state after an entry. */
+static bool stops_at_timer(const char states[static 5], fl_index found_at, fl_index last_void)
+{
+    uint8_t bytes[FL__PACK_HEAD_SIZE];
+    const struct fl_entry entries[] = {{.index = 1},
+                                       {.index = 2},
+                                       {.index = 3},
+                                       {.index = 4},
+                                       {.index = 5, .data = bytes, .size = sizeof bytes}};
+    fl__pack_put_head(bytes, &(struct fl__pack_head){.kind = FL__PACK_TIMER, .floor = found_at});
+    begin();
+    world.dispatcher.application.next_timer = next_timer;
+    world.dispatcher.application.timer = timer;
+    world.dispatcher.sessions.check.last_void = last_void;
+    for (uint32_t k = 0; k < 5; k++) {
+        world.state = (uint8_t)states[k];
+        world.dispatcher.sessions.applied = entries[k].index;
+        fl__timer_apply(&world.dispatcher, &(struct fl_batch){.entries = entries, .count = 5}, k,
+                        (struct fl_io_buffer){bytes, entries[k].size});
+    }
+    const bool has_stopped = world.dispatcher.sessions.failure[0] != '\0';
+    end();
+    return has_stopped;
+}
+
+TEST(test_an_invalid_deadline_stops_a_member_only_where_the_leader_found_a_valid_one)
+{
+    assert_true(stops_at_timer(".xxxx", 2, 0));
+    assert_true(stops_at_timer("....x", 4, 0));
+    assert_false(stops_at_timer("x.xxx", 2, 0)); /* A write has overtaken the timer's entry. */
+    assert_false(stops_at_timer(".x.xx", 2, 0));
+    assert_false(stops_at_timer(".xxxx", 2, 5)); /* A skip has changed the state that the leader saw. */
+    assert_false(stops_at_timer("xxxxx", 0, 0)); /* The level is below 17. */
+}
