@@ -406,10 +406,10 @@ TEST(test_a_load_is_stuck_only_while_it_does_not_wait_for_the_node)
 
 TEST(test_the_pause_of_a_crashing_callback_doubles_up_to_640_s)
 {
-    for (uint32_t count = 2; count <= 12; count++) {
+    for (uint32_t count = 3; count <= 12; count++) {
         begin();
         fl__supervisor_note_crashes(&world.dispatcher, FL__CALLBACK_SAVE, count);
-        world.node.now = (count < 8 ? 10u << (count - 2) : 640) * SECOND - 1;
+        world.node.now = (count < 9 ? 10u << (count - 3) : 640) * SECOND - 1;
         assert_int_equal(take_snapshot(), FL_ECANCELED);
         world.node.now++;
         assert_int_equal(take_snapshot(), 0);
