@@ -53,10 +53,12 @@ static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *
         return;
     }
     const uint64_t deadline_us = ask_deadline(dispatcher);
-    if (deadline_us == FL__DEADLINE_INVALID && found_at > sessions->check.last_void &&
-        (sessions->invalid_since <= found_at || found_at + 1 == entry->index)) /* T6 */
+    const bool may_differ = entry->level < FL__LEVEL_RELEASES || /* T6 */
+                            (found_at > sessions->check.last_void &&
+                             (sessions->invalid_since <= found_at || found_at + 1 == entry->index));
+    if (deadline_us == FL__DEADLINE_INVALID && may_differ)
         (void)snprintf(sessions->failure, sizeof sessions->failure,
-                       "the entry runs a timer whose deadline is valid on the leader, but invalid here");
+                       "the entry runs a timer that the leader found due, but the deadline is invalid here");
     if (deadline_us > entry->time_us)
         return;
     const struct fl_command now = {.data = "",

@@ -12,7 +12,8 @@
  *       a member is known to run the build that wrote it. This rule changes the meaning of no entry.
  *   T6  An invalid deadline counts as none, because a write may have made it invalid after the leader looked.
  *       But a member stops at a timer's entry if its deadline was already invalid where the leader found a
- *       valid one. Its program or its machine differs then, and other members run the timer. */
+ *       valid one. Its program or its machine differs then, and other members run the timer. Below level 17
+ *       the entry does not say where the leader looked, so the member always stops. */
 #ifndef FL_REPLICA_TIMER_H
 #define FL_REPLICA_TIMER_H
 

@@ -54,6 +54,9 @@ void fl__rules_machine_timers(const struct fl__exam *exam, const struct fl__view
         fl__finding_say(out, "",
                         "if you set the option `build`, or have corrected only a shared library, "
                         "give `build` a new value");
+    else
+        fl__finding_say(
+            out, "", "give it a new release name, so that the old and the new deadline never run together");
 }
 
 static void say_last_difference(const struct fl__view *view, struct fl__findings *out)

@@ -1,6 +1,7 @@
 /* replica_workload.c - an application whose state and results depend on all fields of all its commands. */
 #include "sim/machines/replica_workload.h"
 
+#include "host/common/limits.h"
 #include "io/memory.h"
 #include "replica/timer.h"
 #include "sim/common/chance.h"
@@ -33,7 +34,7 @@ static void apply(void *context, const struct fl_command *command, struct fl_out
     const uint64_t hash = absorb(state, command), choice = hash >> 32 & 63;
     if (choice < 12)
         state->deadline_us = choice == 0 ? 0 : command->time_us + ((uint64_t)1 << 2 * choice) - 4;
-    else if (choice == 12)
+    else if (choice == 12 && command->level >= FL__LEVEL_RELEASES)
         state->deadline_us = FL__DEADLINE_INVALID;
     (void)fl_output_write(result, state, (size_t)(hash >> 16 & 0xffff) % STATE_SIZE);
 }

@@ -432,11 +432,12 @@ static bool timer(void *state, const struct fl_command *command)
 static bool stops_at_timer(const char states[static 5], fl_index found_at, fl_index last_void)
 {
     uint8_t bytes[FL__PACK_HEAD_SIZE];
-    const struct fl_entry entries[] = {{.index = 1},
-                                       {.index = 2},
-                                       {.index = 3},
-                                       {.index = 4},
-                                       {.index = 5, .data = bytes, .size = sizeof bytes}};
+    const struct fl_entry entries[] = {
+        {.index = 1},
+        {.index = 2},
+        {.index = 3},
+        {.index = 4},
+        {.index = 5, .level = found_at ? 17 : 16, .data = bytes, .size = sizeof bytes}};
     fl__pack_put_head(bytes, &(struct fl__pack_head){.kind = FL__PACK_TIMER, .floor = found_at});
     begin();
     world.dispatcher.application.next_timer = next_timer;
@@ -460,5 +461,5 @@ TEST(test_an_invalid_deadline_stops_a_member_only_where_the_leader_found_a_valid
     assert_false(stops_at_timer("x.xxx", 2, 0)); /* A write has overtaken the timer's entry. */
     assert_false(stops_at_timer(".x.xx", 2, 0));
     assert_false(stops_at_timer(".xxxx", 2, 5)); /* A skip has changed the state that the leader saw. */
-    assert_false(stops_at_timer("xxxxx", 0, 0)); /* The level is below 17. */
+    assert_true(stops_at_timer("...xx", 0, 0));  /* The level is below 17. */
 }
