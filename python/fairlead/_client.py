@@ -18,6 +18,7 @@ from typing import TypeVar, cast
 
 from . import _codec
 from ._errors import RefusedError, UnknownOutcomeError
+from ._memory import Memory
 from ._proxy import make_proxy
 from ._socket import (CHUNK_SIZE, ERRORS, HELLO, LOCAL_READ, MAGIC, READ, REPLY, REQUEST, REQUEST_SIZE_MAX, STATUS,
                       WRITE, Socket, decode_error, resolve, until_ready)
@@ -180,6 +181,8 @@ def connect(cls: type[T], path: str | os.PathLike[str], *, timeout: float | None
 
 def status(proxy: object, timeout: float | None = 1.0) -> Status:
     """The status of the member behind a proxy of connect(). Raises RefusedError if the member does not answer."""
-    if not isinstance(client := getattr(proxy, "__fairlead_connection__", None), Client):
+    if isinstance(client := getattr(proxy, "__fairlead_connection__", None), Memory):
+        return Status(change=1, term=1, leader="memory", is_leader=True, is_ready=True, is_removed=False)
+    if not isinstance(client, Client):
         raise TypeError("status() takes the result of fairlead.connect(). A Replica has its own method status()")
     return status_of(_codec.decode(client._run(STATUS, b"", to_microseconds("timeout", timeout))[0]))

@@ -99,11 +99,12 @@ class Watch:
             path = frame.f_code.co_filename
             is_own = path == self._method.__code__.co_filename or not (
                 path.startswith((LIBRARY, "<")) or "-packages/" in path)
-            if not is_own and frame.f_globals.get("__name__", "").partition(".")[0] in HARMLESS:
+            package = frame.f_globals.get("__name__", "").partition(".")[0]
+            if not is_own and package in HARMLESS:
                 return
             if is_own:
                 place = place or f"{path}:{frame.f_lineno}"
-            elif not place and not path.startswith("<"):
+            elif not place and not path.startswith("<") and package != "pydantic":  # These call a default_factory.
                 called = f"{frame.f_globals.get('__name__')}.{frame.f_code.co_name}"
             frame = frame.f_back
         if place:

@@ -5,7 +5,7 @@ from . import _native
 class Error(Exception):
     """`code` names the library's error, such as "FL_EUNAVAILABLE". It is empty if the library reported none."""
 
-    def __init__(self, text: str, code: str = "") -> None:
+    def __init__(self, text: str = "", code: str = "") -> None:
         super().__init__(text)
         self.code = code
 

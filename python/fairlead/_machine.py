@@ -76,8 +76,8 @@ class Machine:
         try:
             signature_of(cls).bind(None, *args, **kwargs)
         except TypeError as error:
-            raise TypeError(f"{cls.__qualname__}(): {error}. Pass its arguments to Replica() as `args` and "
-                            "`kwargs`, or give `python -m fairlead` a functools.partial of the class") from None
+            raise TypeError(f"{cls.__qualname__}(): {error}. Pass its arguments as `args` and `kwargs`, "
+                            "or give `python -m fairlead` a functools.partial of the class") from None
         self.state = state_of(cls, functools.partial(cls, *args, **kwargs), self._classes, log)
         if self.timer_methods:
             self._deadline_us()

@@ -12,19 +12,21 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from . import _native
-from ._errors import error_for
+from ._errors import RefusedError, error_for
 from ._machine import EMPTY_STATE_LEVEL as LEVEL, Entry, Machine
 from ._methods import check_version
 from ._proxy import T, make_proxy
+from ._socket import REQUEST_SIZE_MAX
 from ._waiting import TICKET_SIZE, OpenRead
 
-START_US = 10**15  # As in a cluster, the monotonic clock is far from 0, and is no date.
+START_US = 10**15  # Far from 0 and from the date, so that a test fails if it mixes the clocks.
 TICKET = bytes(TICKET_SIZE)
 
 
 class Memory:
     def __init__(self, make_machine: Callable[[Any], Machine], now: datetime, version: int) -> None:
         self._lock = threading.RLock()
+        self._running_thread = 0  # It is within a method.
         self._waiting: dict[Future[bytes], bytes] = {}
         self._index, self._time_us, self._date_offset_us = 0, START_US, round(now.timestamp() * 1e6) - START_US
         self._logged = logging.handlers.BufferingHandler(sys.maxsize)
@@ -36,6 +38,7 @@ class Memory:
         self._first, self._second = self._members
         self._first.reads[TICKET] = self._second.reads[TICKET] = cast(OpenRead, SimpleNamespace())
         self._version = max(version, *(method.since for method in self._first.methods.values()))
+        self._first.state.report_ties()
         self._on_both(lambda machine, _: (data := machine.save(LEVEL)) and machine.load(data))
         self.advance(0)
 
@@ -44,7 +47,11 @@ class Memory:
         entry = (self._time_us, self._time_us + self._date_offset_us, self._index, self._version, 0, 0, LEVEL)
         for machine, context in self._members.items():
             machine.state.class_data._expected = machine.state.class_data._read()  # The test may patch the class.
-            result = context.run(step, machine, entry)
+            try:
+                self._running_thread = threading.get_ident()
+                result = context.run(step, machine, entry)
+            finally:
+                self._running_thread = 0
         records, self._logged.buffer = self._logged.buffer, []
         if records:
             raise AssertionError("a member would log: " + self._logged.format(records[0]))
@@ -84,7 +91,14 @@ class Memory:
                     raise AssertionError("the timer has left its deadline in the past; it must handle all that is due")
             self._time_us = max(self._time_us, end_us)
 
+    def _check_call(self, data: bytes) -> None:
+        if self._running_thread == threading.get_ident():
+            raise RefusedError("a method cannot call its own proxy; call through `self`", "FL_EDEADLOCK")
+        if len(data) > REQUEST_SIZE_MAX:
+            raise RefusedError(f"the call is larger than {REQUEST_SIZE_MAX >> 20} MiB; nothing was done", "FL_ETOOBIG")
+
     def write(self, data: bytes, timeout_us: int) -> bytes:
+        self._check_call(data)
         with self._lock:
             [result] = self._change(lambda machine, entry: machine.apply([(data, self._index)], entry))
             self.advance(0)
@@ -101,6 +115,7 @@ class Memory:
 
     @contextlib.contextmanager
     def _open_read(self, data: bytes) -> Iterator[Future[bytes]]:
+        self._check_call(data)
         with self._lock:
             self._try_read(future := Future[bytes](), data)
             self._waiting[future] = data
@@ -124,6 +139,8 @@ class Memory:
 def in_memory(cls: type[T], *, args: Sequence[object] = (), kwargs: Mapping[str, object] | None = None,
               version: int = 1, timeout: float | None = 30.0, now: datetime | None = None) -> T:
     """A proxy for unit tests, whose date begins at `now`. It raises AssertionError where a member would log a fault."""
+    if not isinstance(cls, type):
+        raise TypeError(f"in_memory() takes a class, not {cls!r}. Pass its arguments as `args` and `kwargs`")
     return make_proxy(cls, Memory(lambda log: Machine(cls, log, args, kwargs or {}), now or datetime.now(UTC),
                                   check_version("version", version)), timeout)
 

@@ -1,5 +1,6 @@
 """The proxy of a replicated object. It encodes calls and decodes outcomes, and a Connection carries their bytes."""
 import functools
+import inspect
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar, cast
 
 from . import _codec, _outcomes
@@ -82,6 +83,32 @@ class Call(Generic[P, R]):
         return Call(self._connection, self._classes, self._name, self._method, self._timeout, True)
 
 
+class Replacement:
+    """A test's function or mock in place of a method. All forms of the call reach it."""
+
+    def __init__(self, function: Any, is_local: bool = False) -> None:
+        vars(self).update(_function=function, _is_local=is_local)
+
+    def __getattr__(self, name: str) -> Any:
+        return Replacement(self._function, True) if name == "local" else getattr(self._function, name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        setattr(self._function, name, value)  # Such as a mock's `side_effect`.
+
+    def _deliver(self, result: object) -> object:
+        return LocalResult(result, 0.0) if self._is_local else result
+
+    def __call__(self, /, *args: object, **kwargs: object) -> object:
+        return self._deliver(self._function(*args, **kwargs))
+
+    async def aio(self, /, *args: object, **kwargs: object) -> object:
+        result = self._function(*args, **kwargs)
+        return self._deliver(await result if inspect.isawaitable(result) else result)
+
+    def with_timeout(self, seconds: float | None) -> "Replacement":
+        return self
+
+
 def make_proxy(cls: type[T], connection: Connection, timeout: float | None) -> T:
     """Properties are not in the proxy's class, so that dir() and debuggers do not call them."""
     classes, body = Classes(cls), class_attributes(cls)
@@ -97,7 +124,7 @@ def make_proxy(cls: type[T], connection: Connection, timeout: float | None) -> T
 
     def put(proxy: object, name: str, value: object) -> None:
         if name in calls and callable(value):  # A test replaces a method, as with monkeypatch.
-            return object.__setattr__(proxy, name, value)
+            return object.__setattr__(proxy, name, value if type(value) in (Call, Replacement) else Replacement(value))
         if name + "=" not in properties:
             raise AttributeError(f"cannot set `{name}`: only a method with @fairlead.write, or a property with "
                                  "@fairlead.setter, can change the state")

@@ -8,8 +8,10 @@ import shutil
 import socket
 import subprocess
 import sys
+import uuid
 from datetime import UTC, datetime
 
+import pydantic
 import pytest
 
 import fairlead
@@ -130,3 +132,16 @@ def test_an_auction_closes_at_its_date(monkeypatch):
     assert auctions.bid("lamp", bid).bids == [bid]
     with pytest.raises(example.Conflict, match="closed"):
         auctions.bid("lamp", example.Bid(bidder="bob", cents=900))
+
+
+def test_a_random_default_of_a_model_is_reported_by_its_factory():
+    class Ticket(pydantic.BaseModel):
+        id: uuid.UUID = pydantic.Field(default_factory=uuid.uuid4)
+
+    class Desk:
+        @fairlead.write
+        def draw(self):
+            return Ticket().id
+
+    with pytest.raises(AssertionError, match="it calls uuid.uuid4"):
+        fairlead.in_memory(Desk).draw()

@@ -2,6 +2,7 @@
 import asyncio
 import collections
 import decimal
+import enum
 import logging
 import math
 import time
@@ -170,6 +171,39 @@ def test_a_test_may_patch_the_class_and_the_proxys_methods(monkeypatch):
     monkeypatch.setattr(shop, "place", lambda items: 2)
     assert shop.place("a") == 2
     monkeypatch.undo()
-    assert shop.place("a") == 10
+    assert shop.place("a") == 10 and isinstance(shop.place, fairlead.Call)
     with pytest.raises(AttributeError, match="cannot set"):
         shop.placed = []
+
+
+def test_all_forms_of_a_call_reach_its_replacement(monkeypatch):
+    shop = fairlead.in_memory(Shop)
+    for fake in (lambda count: 7, mock.AsyncMock(return_value=7), mock.Mock(return_value=7)):
+        monkeypatch.setattr(shop, "placed", fake)
+        assert asyncio.run(shop.placed.with_timeout(1).aio(3)) == asyncio.run(shop.placed.local.aio(3)).value == 7
+    assert shop.placed.local(count=4) == (7, 0)
+    shop.placed.assert_called_with(count=4)
+    shop.placed.side_effect = fairlead.RefusedError
+    with pytest.raises(fairlead.RefusedError):
+        asyncio.run(shop.placed.aio())
+
+
+def test_calls_are_refused_that_a_member_refuses():
+    shop = shop_with(run=fairlead.write(lambda self, name: getattr(shop, name)("a")))
+    for name in ("place", "placed"):
+        with pytest.raises(fairlead.MethodError, match="through `self`"):
+            shop.run(name)
+    with pytest.raises(fairlead.RefusedError, match="64 MiB"):
+        shop.place(bytes(64 << 20))
+    assert shop.placed() == []
+
+
+def test_a_readiness_probe_finds_the_proxy_ready():
+    assert fairlead.status(fairlead.in_memory(Shop)).is_ready
+
+
+def test_an_instance_and_a_tie_of_classes_are_reported_at_the_open():
+    with pytest.raises(TypeError, match="takes a class"):
+        fairlead.in_memory(Shop())
+    with pytest.raises(AssertionError, match="several classes named Kind"):
+        shop_with(__annotations__={name: enum.Enum("Kind", "ONE", module=name) for name in "ab"})
