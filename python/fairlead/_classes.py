@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from . import _native
-from ._discovery import ALIASED, FAR, FAR_ALIASED, find_classes, is_of_library
+from ._discovery import ALIASED, FAR, IMPORTED, find_classes, is_of_library
 from ._library_types import FACTORIES, STORED, Copies, StateDefaultDict, StoredClass, is_constant, library_class
 from ._records import Record, StateError, fields_of, has_base_in_c
 
@@ -95,14 +95,17 @@ class Classes(dict[type | str, StoredClass]):
             self._rivals.setdefault(cls.__qualname__.rpartition("<locals>.")[2], {})[cls] = distance
         for name in sorted(self._rivals.keys() - self.keys()):
             if nearest := self._choose(name):
-                self._add(_stored_class(nearest, None, None, name, on_unknown))
+                # Version 0.9.0 can read a name only if it finds exactly one class of that name.
+                is_old = [cls for cls, distance in self._rivals[name].items() if distance < ALIASED] == [nearest]
+                self._add(_stored_class(nearest, None, None, name, on_unknown)._replace(form=2 if is_old else 3))
 
     def _choose(self, name: str) -> type | None:
-        """The rival of an aliased class is reported too, because version 0.9.0 may have stored it."""
-        rivals = self._rivals[name]
-        cls, *others = (cls for cls in rivals if rivals[cls] == min(rivals.values()))
-        names = sorted(f"{rival.__module__}.{name}" for rival in rivals if others or rival.__module__ != "fairlead")
-        if others and rivals[cls] < FAR or {ALIASED, FAR_ALIASED} & {*rivals.values()} and names[1:]:
+        """A guessed class of this package, such as Status, has its name only if no other class has."""
+        rivals = {cls: distance for cls, distance in self._rivals[name].items()
+                  if (cls.__module__, distance) != ("fairlead", FAR)} or self._rivals[name]
+        cls, *others = (cls for cls in rivals if min(rivals[cls], IMPORTED) <= min(rivals.values()))
+        names = sorted(f"{rival.__module__}.{name}" for rival in rivals)
+        if others and min(rivals.values()) < FAR or ALIASED in rivals.values() and names[1:]:
             self.ties.append(f"finds several classes named {name} ({', '.join(names)}), and can store "
                              f"{'none of them' if others else f'only {cls.__module__}.{name}'}. Add the one that is "
                              f'stored {REMEDY}; a second one as fairlead.Stored(CLASS, name="...")')
@@ -147,7 +150,7 @@ class Classes(dict[type | str, StoredClass]):
     def _save_defaults(self, table: collections.defaultdict[Any, Any]) -> list[Any]:
         """The factory is None, the name of a class, or a list of the one value that it returns."""
         factory: Any = table.default_factory
-        # The encoder checks the level of objects only, so no class of format 3 is stored as a mere name.
+        # The encoder checks the level of objects only, so no library class of format 3 is stored as a mere name.
         if isinstance(factory, type) and (factory in self or not self._on_demand(factory)):
             name = f"builtins.{factory.__name__}"
             return [name if FACTORIES.get(name) is factory else self[factory].name, dict(table)]

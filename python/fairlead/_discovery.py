@@ -21,11 +21,10 @@ from ._records import fields_of
 ANNOTATED = 0  # In the replicated class, or in a field.
 BESIDE = 1  # Defined in the module of the replicated class.
 USED = 2  # By a method.
-ALIASED = 3  # Behind a `type` alias or the like. Version 0.9.0 did not look there, so the classes above keep the name.
-NEIGHBOR = 4  # Defined in the module of another class that was found.
-IMPORTED = 5
-FAR = 6  # Two of the last two steps away, or guessed from the words of a class.
-FAR_ALIASED = 7
+NEIGHBOR = 3  # Defined in the module of another class that was found.
+IMPORTED = 4  # This and the next two count as equally near, so that no new import or alias takes a name.
+FAR = 5  # Two of the last two steps away, or guessed from the words of a class.
+ALIASED = 6  # Only behind a `type` alias or the like, where version 0.9.0 did not look.
 Links = Iterator[tuple[int, Iterable[Any]]]  # The length of a step, and the values to which it leads.
 
 
@@ -144,7 +143,7 @@ def _links_of(value: Any, root: type, listed: list[type]) -> Links:
 def _extend(distance: int, step: int) -> int:
     """A path is at least as long as its longest step."""
     shorter, longer = sorted((NEIGHBOR if distance == BESIDE else distance, step))
-    return FAR_ALIASED if shorter == ALIASED < longer else max(longer, FAR) if shorter >= NEIGHBOR else longer
+    return max(longer, FAR) if shorter >= NEIGHBOR else longer
 
 
 def find_classes(root: type, listed: list[type]) -> dict[type, int]:
@@ -157,8 +156,10 @@ def find_classes(root: type, listed: list[type]) -> dict[type, int]:
             links[key] = {(step, id(values.setdefault(id(value), value)))
                           for step, targets in _links_of(values[key], root, listed) for value in targets
                           if value is not root}
-        queue += (new := {(_extend(distance, step), target) for step, target in links[key]} - reached)
+        # Behind an alias, no whole module is searched: its classes might tie with those that 0.9.0 has stored.
+        queue += (new := {(_extend(distance, step), target) for step, target in links[key]
+                          if distance < ALIASED or step in (ANNOTATED, USED, ALIASED)} - reached)
         reached |= new
     nearest = {key: distance for distance, key in sorted(reached, reverse=True)}
     return {cls: nearest[key] for key, cls in values.items()
-            if _is_storable(cls) and cls not in root.__mro__ and cls not in listed}
+            if key in nearest and _is_storable(cls) and cls not in root.__mro__ and cls not in listed}

@@ -20,8 +20,8 @@ WAYS = [("", "__fairlead_types__ = [M.Job]"),
         ("@dataclass\nclass Job: pass\nM.Job = Job", ""),
         ("", "def make_M(self): return [M.Job() for _ in 'a']"),
         ("", "other_M: M.Other"),
-        ("Job_M = M.Job", ""),
-        ("Other_M = M.Other", "")]
+        ("Job_M = M.Job", "")]
+IMPORTS = [WAYS[-1], ("Other_M = M.Other", "")]
 SPELLINGS = [("", "job: 'list[M.Job] | None'"), ("", "job: typing.Optional['M.Job']"), ("", "queue: M.Queue"),
              ("", "job: M.Job; kind: typing.Literal['Job']; size: typing.Annotated[int, 'Job']"),
              ("", """job: M.Job; kind: 'Literal["Job"]'; size: 'Annotated[int, Field(title="Job")]'""")]
@@ -57,17 +57,35 @@ def test_the_nearest_class_gets_the_name(near: Any, far: Any) -> None:
         classes[both.b.Job]
 
 
-@pytest.mark.parametrize("way", [WAYS[1], *WAYS[3:5], *SPELLINGS, *ALIASES])
+@pytest.mark.parametrize("way", [WAYS[1], *WAYS[3:5], *SPELLINGS])
 def test_an_import_does_not_take_the_name(way: Any) -> None:
     for name in ("Job", "Queue", "Other"):
         made = program(way, (f"{name} = M.{name}", ""))
         assert Classes(made.Store)["Job"].cls is made.a.Job
 
 
+@pytest.mark.parametrize("a, b", list(itertools.product(IMPORTS + ALIASES, IMPORTS)))
+def test_stored_data_never_loads_as_the_class_of_a_new_import_or_alias(a: Any, b: Any, caplog: Any) -> None:
+    before = Machine((made := program(a, ("", ""))).Store)
+    before.state.instance.job = made.a.Job()
+    assert not Machine(program(a, b).Store).load(before.save()) and "Job is ambiguous" in caplog.text
+
+
+@pytest.mark.parametrize("a, b", [(WAYS[1], WAYS[-1]), *((alias, ("", "")) for alias in ALIASES[:1])])
+def test_a_class_that_version_0_9_0_cannot_load_needs_level_17(a: Any, b: Any) -> None:
+    made, listed = program(a, b), program(WAYS[0], b)
+    with pytest.raises(fairlead.RefusedError, match="needs level 17"):
+        Machine(made.Store, level=16).write("echo", made.a.Job())
+    assert Machine(made.Store).write("echo", made.a.Job()) == made.a.Job()
+    assert Machine(listed.Store, level=16).write("echo", listed.a.Job()) == listed.a.Job()
+
+
 def test_an_enum_may_have_the_name_of_a_class_of_fairlead() -> None:
     made = module("import enum\nclass Status(enum.Enum): OPEN = 1\nclass Store:\n @fairlead.write\n"
                   " def add(self): return fairlead.command() and Status.OPEN")
     assert Machine(made.Store).write("add") is made.Status.OPEN
+    importer = module("class Store:\n def add(self): return fairlead.command().Status", Imported=made.Status)
+    assert Classes(importer.Store)["Status"].cls is made.Status
 
 
 def test_a_class_that_version_0_9_0_has_guessed_is_found() -> None:
@@ -95,14 +113,14 @@ def test_a_failed_open_leaves_no_member_open(open_one: Any, monkeypatch: pytest.
 
 
 if sys.version_info >= (3, 14):  # test_install.py runs this file with such versions.
-    @pytest.mark.parametrize("way, alias", list(itertools.product(WAYS[1:4], ALIASES)))
+    @pytest.mark.parametrize("way, alias", list(itertools.product(WAYS[1:5], ALIASES)))
     def test_an_alias_does_not_take_a_name_that_version_0_9_0_has_used(way: Any, alias: Any) -> None:
         classes = Classes((made := program(way, alias)).Store)
         assert classes["Job"].cls is made.a.Job and f"only {made.a.Job.__module__}.Job" in str(classes.ties)
 
     def test_a_neighbor_of_an_aliased_class_takes_no_name() -> None:
-        made = program(WAYS[-1], ("type Item = M.Other", "item: Item"))
-        assert Classes(made.Store)["Job"].cls is made.a.Job and "named Job" in str(Classes(made.Store).ties)
+        made = program(IMPORTS[1], ("type Item = M.Other", "item: Item"))
+        assert Classes(made.Store)["Job"].cls is made.a.Job
 
     def test_no_signature_evaluates_an_annotation(open_one: Any) -> None:
         made = module("""class Store:
