@@ -7,6 +7,7 @@ The bytes are one letter, and a value of _codec.py:
     E  an exception: module and name of its class, its text, its arguments, its attributes, and its traceback's lines.
        From 0.9.0 on also module and name of the class and of each base, and the outcomes within an ExceptionGroup.
        In these, an empty module is that of the replicated class, which may be `__main__` in only one process.
+       These have at most format 2, for clients of 0.9.0. If format 3 may keep more, the whole outcome follows in that.
     N  why the returned value cannot be delivered
     R  why the call was refused
 """
@@ -69,7 +70,7 @@ def _slots_of(kind: type[BaseException]) -> list[str]:
             value.__objclass__ is not BaseExceptionGroup]
 
 
-def of_exception(error: BaseException, classes: Classes, form: int) -> bytes:
+def _parts_of(error: BaseException, classes: Classes, form: int) -> list[object]:
     def supported(value: object) -> object:
         try:
             return _codec.encode([[value]], "", classes, form) and value
@@ -90,10 +91,16 @@ def of_exception(error: BaseException, classes: Classes, form: int) -> bytes:
         args = tuple(map(supported, _builtin_base(kind).__reduce__(error)[1]))  # Only this has an OSError's file.
         slots = {name: value for name in _slots_of(kind) if (value := getattr(error, name, None)) is not None}
         attributes = {name: supported(value) for name, value in (slots | vars(error)).items()}
-        inner = [of_exception(one, classes, form) for one in error.exceptions] if isinstance(
-            error, BaseExceptionGroup) else []
-    return b"E" + _codec.encode([kind.__module__, kind.__qualname__, text, args, attributes, lines, list(bases), inner],
-                                "", classes, form)
+        inner = [b"E" + _codec.encode(_parts_of(one, classes, form), "", classes, form)
+                 for one in error.exceptions] if isinstance(error, BaseExceptionGroup) else []
+    return [kind.__module__, kind.__qualname__, text, args, attributes, lines, list(bases), inner]
+
+
+def of_exception(error: BaseException, classes: Classes, form: int) -> bytes:
+    data = b"E" + _codec.encode(parts := _parts_of(error, classes, form), "", classes, form)
+    if form > 2 and (parts[-1] or not _native.encode(parts, classes, 2, _codec.DEPTH_MAX[2], 0, [])):
+        return b"E" + _codec.encode([*_parts_of(error, classes, 2), data], "", classes)
+    return data
 
 
 def summarize(name: str, error: BaseException) -> str:
@@ -143,6 +150,7 @@ def _rebuild(classes: Classes, module: str, name: str, text: str, args: tuple[An
         kinds = [kind for kind in kinds if issubclass(kind, Exception) and not issubclass(kind, (Error, StopIteration))]
         nearest = (attempt([MethodError, *kinds[at:]], f"{name}: {text}", code="") for at in range(len(kinds) - 1))
         error = next((one for one in nearest if one is not None), MethodError(f"{name}: {text}"))
+        error.args = error.args or (str(error),)
     note = "\n".join(["Raised in the replicated method:", *lines])
     vars(error)["__notes__"] = [*vars(error).get("__notes__", ()), note]  # add_note() fails on a frozen dataclass.
     return error  # type: ignore[no-any-return]
@@ -163,4 +171,6 @@ def deliver(data: bytes, classes: Classes) -> Any:
         return iter(value)
     if letter != b"E":
         raise error_for(_native.FL_ENORESULT if letter == b"N" else _native.FL_EVERSION, value)
-    raise _rebuild(classes, *value[:8])
+    if value[8:]:
+        return deliver(value[8], classes)
+    raise _rebuild(classes, *value)

@@ -6,10 +6,12 @@ import functools
 import inspect
 import logging
 import os
+import re
 import threading
 import time
+import traceback
 import zlib
-from collections.abc import Callable, Mapping, MutableMapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future
 from pathlib import Path
 from typing import Any, Generic, NamedTuple, TypeVar
@@ -42,8 +44,12 @@ class TLS(NamedTuple):
 
 
 class _MemberLog(logging.LoggerAdapter):  # type: ignore[type-arg]
-    def process(self, msg: Any, kwargs: MutableMapping[str, Any]) -> tuple[Any, MutableMapping[str, Any]]:
-        return f"{(self.extra or {})['member']}: {msg}", {**kwargs, "extra": self.extra}
+    def log(self, level: int, msg: object, *args: object, exc_info: Any = None, **kwargs: Any) -> None:
+        """Leaves out the input that a ValidationError of pydantic quotes, because that may be a password."""
+        text = (str(msg) % args if args else str(msg)) + (f"\n{traceback.format_exc()}" if exc_info else "")
+        if (hidden := re.sub(r"(?s) input_value=.*?(?= input_type=)", "", text)) != text:
+            msg, args, exc_info = "%s", (hidden,), None
+        super().log(level, f"{(self.extra or {})['member']}: {msg}", *args, exc_info=exc_info, stacklevel=2, **kwargs)
 
 
 def _list_members(members: object) -> str:

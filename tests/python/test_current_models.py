@@ -22,7 +22,7 @@ from typing_extensions import TypedDict
 import fairlead
 from fairlead import _codec, _outcomes
 from fairlead._field_notes import UsedClasses
-from support import Machine, take_snapshot
+from support import Machine, take_snapshot, wait_for
 
 PORT = 24244
 ADMIN = f"127.0.0.1:{PORT + 1}"
@@ -211,10 +211,32 @@ def test_secrets_stay_out_of_messages_summaries_and_logs(caplog: Any) -> None:
                               *(_outcomes.summarize("run", one.value) for one in (raised, invalid))])
 
 
+def test_a_member_logs_a_validation_error_without_its_input(open_one: Any, caplog: Any) -> None:
+    cls = store()
+    cls.due = fairlead.deadline(lambda self: Item(Count=self.data[0]).count if self.data else None)
+    cls.expire = fairlead.timer(lambda self: None)
+    with open_one(cls) as proxy:
+        proxy.add("hunter2")
+        wait_for(lambda: "validation error for Item" in caplog.text)
+    assert "hunter2" not in caplog.text
+
+
+@pytest.mark.parametrize("code", ["KeyError(pathlib.Path('a'))", "ExceptionGroup('', [KeyError(pathlib.Path('a'))])"])
+def test_a_client_of_0_9_0_can_read_an_exception_with_a_type_of_level_17(code: str) -> None:
+    error = eval(code)
+    data = _outcomes.of_exception(error, _codec.BUILT_IN, 3)
+    old = b"E" + _codec.encode(_codec.decode(data[1:])[:8], "", form=2)  # Version 0.9.0 ignores further items.
+    for outcome, path in ((data, pathlib.Path("a")), (old, "a")):
+        with pytest.raises(type(error)) as raised:
+            _outcomes.deliver(outcome, _codec.BUILT_IN)
+        assert getattr(raised.value, "exceptions", [raised.value])[0].args == (path,)
+
+
 def test_a_validation_error_arrives_as_a_value_error_and_a_method_error() -> None:
     with pytest.raises(ValueError, match="ValidationError: 1 validation error for Item") as raised:
         Machine(store()).write("run", "Item(Count=-1)")
     assert isinstance(raised.value, fairlead.MethodError) and raised.value.code == ""
+    assert raised.value.args == (str(raised.value),)
 
 
 @pytest.mark.parametrize("status", ["409", "status_code=http.HTTPStatus.CONFLICT"])
