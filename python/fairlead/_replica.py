@@ -33,6 +33,7 @@ R = TypeVar("R")
 PathText = str | os.PathLike[str]
 LEVELS = (logging.ERROR, logging.WARNING, logging.INFO, logging.DEBUG)
 OPEN_PAUSE = 0.2  # Seconds between two attempts to take over from a predecessor.
+FORK_TIMEOUT = 2.0  # Seconds that fork() waits for a log handler that blocks.
 EXIT_TIMEOUT = 10.0  # Seconds that the interpreter's exit waits for a method that does not return.
 
 
@@ -44,12 +45,26 @@ class TLS(NamedTuple):
 
 
 class _MemberLog(logging.LoggerAdapter):  # type: ignore[type-arg]
+    # fork() waits for a line that is being written. The child would inherit the stream's lock, and hang at its exit.
+    lock = threading.RLock()
+
+    @classmethod
+    def after_fork(cls) -> None:
+        with contextlib.suppress(RuntimeError):  # The wait has timed out.
+            cls.lock.release()
+
     def log(self, level: int, msg: object, *args: object, exc_info: Any = None, **kwargs: Any) -> None:
         """Leaves out the input that a ValidationError of pydantic quotes, because that may be a password."""
         text = (str(msg) % args if args else str(msg)) + (f"\n{traceback.format_exc()}" if exc_info else "")
         if (hidden := re.sub(r"(?s) input_value=.*?(?= input_type=)", "", text)) != text:
             msg, args, exc_info = "%s", (hidden,), None
-        super().log(level, f"{(self.extra or {})['member']}: {msg}", *args, exc_info=exc_info, stacklevel=2, **kwargs)
+        with self.lock:
+            super().log(level, f"{(self.extra or {})['member']}: {msg}", *args, exc_info=exc_info, stacklevel=2,
+                        **kwargs)
+
+
+os.register_at_fork(before=lambda: _MemberLog.lock.acquire(timeout=FORK_TIMEOUT), after_in_parent=_MemberLog.after_fork,
+                    after_in_child=lambda: setattr(_MemberLog, "lock", threading.RLock()))
 
 
 def _list_members(members: object) -> str:

@@ -128,6 +128,29 @@ sys.exit(3)
         assert status == 3, (tmp_path / "errors").read_text()
 
 
+def test_a_fork_waits_for_a_log_line_of_the_member(start: Callable[[str], subprocess.Popen[str]]) -> None:
+    status, output, errors = finish(start("""
+import logging
+stream_lock, is_writing, is_forking = threading.Lock(), threading.Event(), threading.Event()
+
+def write(record):
+    with stream_lock:
+        is_writing.set()
+        is_forking.wait()
+        time.sleep(0.02)
+
+logging.getLogger("fairlead").setLevel(logging.INFO)
+logging.getLogger("fairlead").addFilter(write)
+os.register_at_fork(before=is_forking.set)
+with open_counter():
+    is_writing.wait()
+    if os.fork() == 0:
+        os._exit(stream_lock.locked())
+    print(os.wait()[1])
+"""))
+    assert (status, output) == (0, "0\n"), errors
+
+
 def test_a_child_can_open_a_replica_after_its_parent_has_closed_one(start):
     status, output, errors = finish(start("""
 with open_counter() as counter:
