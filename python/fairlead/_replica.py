@@ -167,6 +167,8 @@ class Replica(Generic[T]):
             self._machine = self._make_machine()  # The attempt may have loaded a state.
             if (name := _native.describe(code)[0]) == "FL_ECLUSTER":
                 cause += b"\n  or     if you have renamed the class, pass its old name as the option `application`"
+            elif name == "FL_ELOCKED":
+                cause += b"\n  or     with several workers, run one member, and call it with fairlead.connect()"
             raise OpenError(os.fsdecode(cause), name)
         if first_state.warning:
             self._log.warning("%s", first_state.warning)

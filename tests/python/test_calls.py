@@ -558,7 +558,7 @@ def test_opening_names_what_is_wrong(open_one):
         store.add()
         with pytest.raises(fairlead.OpenError) as raised:
             open_one(Store, open_timeout=0)
-        assert raised.value.code == "FL_ELOCKED"
+        assert raised.value.code == "FL_ELOCKED" and "fairlead.connect()" in str(raised.value)
     with pytest.raises(fairlead.OpenError, match="(?s)Other.*old name as the option `application`"):
         open_one(Store, application="Other")
 
