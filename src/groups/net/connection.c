@@ -21,6 +21,9 @@
 #define KEPT_MAX ((size_t)1 << 20)    /* A larger buffer is freed when the connection is quiet. */
 #define PING_US 1000000
 #define PERIOD_MIN_US 1000
+#define DRAIN_FLAG ((uint64_t)1 << 63)
+#define EXPIRY_US 4000000
+#define EXPIRY_FULL_US 20000000 /* After a drain that has found only queues: each costs throughput. */
 #define QUIET_US 60000000
 
 static const uint8_t magic[8] = {'F', 'L', 'G', 'R', 'O', 'U', 'P', 'S'};
@@ -91,7 +94,7 @@ static void ping(struct fl__connection *connection)
     uint8_t payload[PING_SIZE];
     connection->pinged_at = now_of(connection);
     connection->pinged = connection->sent;
-    fl__store64(payload, connection->pinged_at);
+    fl__store64(payload, connection->pinged_at | (connection->drain_trips > 0 ? DRAIN_FLAG : 0));
     fl__store64(payload + 8, connection->sent - connection->acked);
     fl__connection_put(connection, FL__MUX_PING, connection->sent, payload, sizeof payload);
 }
@@ -115,6 +118,8 @@ uint8_t *fl__connection_put_data(struct fl__connection *connection, uint64_t han
 
 size_t fl__connection_room(const struct fl__connection *connection)
 {
+    if (connection->drain_trips > 0 || connection->peer_drains)
+        return 0;
     if (connection->sent - connection->acked >= connection->window)
         return 0;
     return connection->window / 2 < FL__MUX_DATA_MAX ? (size_t)connection->window / 2 : FL__MUX_DATA_MAX;
@@ -155,6 +160,28 @@ static uint64_t clamp(uint64_t value, uint64_t least, uint64_t most)
     return value < least ? least : value > most ? most : value;
 }
 
+/* Begins, continues or ends a drain, at the PONG for a PING of `sent_at`. No drain begins if its two round
+ * trips could delay a heartbeat until an election starts. */
+static void renew_round_trip(struct fl__connection *connection, fl_time_us sent_at, fl_time_us delay)
+{
+    const fl_time_us estimate = connection->round_trip_us;
+    if (connection->drain_trips == 0) {
+        if ((estimate == 0 || delay <= estimate + PERIOD_MIN_US) &&
+            connection->expires_at < sent_at + EXPIRY_US)
+            connection->expires_at = sent_at + EXPIRY_US;
+        if (sent_at < connection->expires_at || delay > connection->endpoint->answer_us / 3)
+            return;
+        connection->drain_trips = 2;
+    } else if (sent_at < connection->drain_pinged_at) {
+        return;
+    } else if (--connection->drain_trips == 0) {
+        connection->expires_at = sent_at + (delay < estimate + QUEUE_US ? EXPIRY_FULL_US : EXPIRY_US);
+        connection->round_trip_us = delay;
+    }
+    ping(connection);
+    connection->drain_pinged_at = connection->pinged_at;
+}
+
 /* `queued` bytes were ahead of a PING, whose PONG took `delay`. Queues on the way make most samples of the
  * round trip too long, so its estimate rises only slowly. */
 static void measure_link(struct fl__connection *connection, uint64_t queued, fl_time_us delay)
@@ -172,17 +199,18 @@ static void measure_link(struct fl__connection *connection, uint64_t queued, fl_
 /* The window is twice what was acknowledged within a round trip. It shrinks by an eighth in each. */
 static int take_pong(struct fl__connection *connection, uint64_t acked, const uint8_t *payload)
 {
-    const fl_time_us now = now_of(connection), sent_at = fl__load64(payload);
+    const fl_time_us now = now_of(connection), sent_at = fl__load64(payload) & ~DRAIN_FLAG;
     const uint64_t queued = fl__load64(payload + 8);
     if (acked < connection->acked || acked > connection->sent || queued > acked || sent_at > now)
         return FL_EMESSAGE;
-    measure_link(connection, queued, now - sent_at + 1);
     const fl_time_us round_us = connection->endpoint->round_us; /* The span of a moving average. */
     connection->round_capacity = (connection->round_capacity + acked - connection->acked) * round_us /
                                  (round_us + now - connection->acked_at);
     connection->acked = acked;
     connection->acked_at = now;
     connection->is_answering = true;
+    renew_round_trip(connection, sent_at, now - sent_at + 1);
+    measure_link(connection, queued, now - sent_at + 1);
     const fl_time_us period = connection->round_trip_us + PERIOD_MIN_US,
                      passed = now - connection->period_began;
     uint64_t wanted = 2 * (acked - connection->acked_before);
@@ -333,6 +361,7 @@ static int take_frame(struct fl__connection *connection, enum fl__mux_kind kind,
         return FL_EMESSAGE;
     if (kind == FL__MUX_PONG)
         return take_pong(connection, argument, payload);
+    connection->peer_drains = (fl__load64(payload) & DRAIN_FLAG) != 0;
     fl__connection_put(connection, FL__MUX_PONG, argument, payload, size);
     return FL_OK;
 }

@@ -24,6 +24,11 @@
  * carries in two round trips, and at least what it carries in 25 ms, up to 64 KiB. So the queues in the
  * sockets and on the way stay short, and a heartbeat never waits long behind another group's snapshot.
  *
+ * The estimate of the round trip expires if no PONG confirms it for some seconds. The cause may be a queue or
+ * a longer route, so the process *drains* the connection: both ends treat their windows as full for two round
+ * trips. The first empties the queues, and the second becomes the estimate. The highest bit of a PING's time
+ * says that its sender drains. A process that does not know this bit only returns it.
+ *
  * A connection with streams carries a PING for each heartbeat interval. The PONGs show that the other process
  * runs, and that the link works in both directions. Sleeping groups rely on that (host/sleep.h). */
 #ifndef FL_GROUPS_NET_CONNECTION_H
@@ -103,6 +108,10 @@ struct fl__connection {
     size_t in_size, data_left;
     uint64_t data_handle;
     fl_time_us heard_at, pinged_at, round_trip_us, period_began;
+    fl_time_us expires_at;      /* Of round_trip_us. */
+    fl_time_us drain_pinged_at; /* A drain waits for the PONG to the PING of this time. */
+    uint32_t drain_trips;       /* The round trips that are left of this end's drain. */
+    bool peer_drains;
     uint64_t sent, pinged, acked, acked_before, window, window_floor; /* Bytes of DATA. */
 };
 

@@ -157,6 +157,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_GROUP_REFUSED] = "a group was refused because a bit of the journal was flipped",
     [FL__MARK_LOG_BUDGET] = "the logs of a process's groups came near their budget",
     [FL__MARK_GROUP_SLEPT] = "all members of a group slept, and it replaced a leader that failed meanwhile",
+    [FL__MARK_GROUP_REROUTED] = "the round trip grew and stayed long, and a group regained its speed",
     [FL__MARK_GROUP_DELETED] = "a group was deleted, and its id was used again",
     [FL__MARK_PACK_DUPLICATE] = "a replica ignored a duplicate pack",
     [FL__MARK_PACK_OVERTOOK] = "a replica ignored a pack that had overtaken another",

@@ -535,7 +535,7 @@ void fl__neighbors_create(struct fl_sim_life *life)
     const uint64_t count =
         fl__chance_from(&neighbors->chance, FL__NEIGHBORS_USUAL_MAX - 1, FL__NEIGHBORS_USUAL_MAX);
     neighbors->close_chance = (uint32_t)fl__chance_octave(&neighbors->chance, 4, 128);
-    neighbors->noise = fl__memory_take(noise_size + (row ? FL__MISUSE_COMMAND_MAX : 0));
+    neighbors->noise = fl__memory_take(noise_size + (row ? FL__MISUSE_COMMAND_MAX : FL__NEIGHBOR_LARGE_SIZE));
     for (size_t k = 0; k < noise_size; k++)
         neighbors->noise[k] = (uint8_t)fl__mix64(k);
     fl__neighbors_add(life, 0, 1);

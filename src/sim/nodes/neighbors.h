@@ -21,8 +21,9 @@ struct fl__memory_failure;
 struct fl__neighbors;
 struct fl_sim_life;
 
-#define FL__NEIGHBORS_USUAL_MAX 4 /* Groups in a run without a misuse. */
-#define FL__NEIGHBOR_DEPTH 5      /* Open commands of one member. */
+#define FL__NEIGHBORS_USUAL_MAX 4     /* Groups in a run without a misuse. */
+#define FL__NEIGHBOR_DEPTH 5          /* Open commands of one member. */
+#define FL__NEIGHBOR_LARGE_SIZE 32768 /* A command may have this size, whatever the plan says. */
 /* The groups of a process keep up to 64 descriptors of idle files. The rest is for files in use. */
 #define FL__NEIGHBORS_DESCRIPTORS_MAX 96
 

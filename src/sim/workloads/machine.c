@@ -18,6 +18,7 @@
 #include "sim/nodes/power.h"
 #include "sim/service/paused_follower.h"
 #include "sim/service/repair_costs.h"
+#include "sim/service/route_change.h"
 #include "sim/service/service.h"
 
 #include <inttypes.h>
@@ -623,6 +624,12 @@ static void judge(struct fl_sim_life *life)
     life->result->checks = home->checks;
 }
 
+static void strike_idle(struct fl_sim_life *life)
+{
+    fl__route_change_strike(life);
+    fl__paused_follower_strike(life);
+}
+
 const struct fl__tenant fl__machine_tenant = {
     .begin = begin,
     .open = open_node,
@@ -630,7 +637,7 @@ const struct fl__tenant fl__machine_tenant = {
     .gone = on_gone,
     .work = work,
     .rest = rest,
-    .strike_idle = fl__paused_follower_strike,
+    .strike_idle = strike_idle,
     .probe = probe,
     .probe_state = probe_state,
     .check_repairs = fl__repair_costs_check,

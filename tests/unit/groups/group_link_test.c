@@ -226,3 +226,56 @@ TEST(test_the_queued_entries_of_a_leader_that_has_stepped_down_delay_no_election
     set_destroy(set);
     free(requests);
 }
+
+static void set_round_trip(struct group_set *set, fl_time_us round_trip_us)
+{
+    set->world->settings.network_time_us_min = set->world->settings.network_time_us_max = round_trip_us / 2;
+}
+
+/* Each leader keeps one command in flight for a second. Returns how many commands were acknowledged. */
+static uint64_t write_for_a_second(struct group_set *set, const struct burst *burst)
+{
+    const uint64_t before = count_acknowledged(set, burst->groups);
+    for (uint32_t id = 0; id < 5 * burst->groups; id++) {
+        struct set_member *leader = &set->processes[leader_of(burst, id)].members[id % burst->groups];
+        if (!leader->is_asking)
+            assert_int_equal(set_propose(leader, command, burst->command_size), FL_OK);
+        fl__world_advance(set->world, SET_SECOND / 5 / burst->groups);
+    }
+    return count_acknowledged(set, burst->groups) - before;
+}
+
+TEST(test_busy_groups_regain_their_speed_after_the_round_trip_has_grown)
+{
+    const struct burst burst = {.groups = 30, .command_size = 3000, .has_spread_leaders = true};
+    struct group_set *set = start(&burst, 0);
+    const uint64_t before = write_for_a_second(set, &burst);
+    set_round_trip(set, SET_SECOND / 10);
+    for (int second = 0; second < 8; second++)
+        write_for_a_second(set, &burst);
+    assert_in_range(write_for_a_second(set, &burst), before * 9 / 10, 2 * before);
+    set_destroy(set);
+}
+
+/* A longer estimate would widen the window, and thereby lengthen the queues and the next estimate. */
+TEST(test_the_queues_of_a_full_link_do_not_count_as_its_round_trip)
+{
+    enum { TRIP_US = 40000 };
+    const struct burst burst = {.groups = 30, .command_size = 10000, .has_spread_leaders = true};
+    struct group_set *set = start(&burst, 0);
+    const uint64_t terms = sum_terms(set, burst.groups);
+    set_round_trip(set, TRIP_US);
+    set->world->settings.link_rate = 150000;
+    for (int second = 0; second < 15; second++)
+        write_for_a_second(set, &burst);
+    for (int n = 0; n < 3; n++) {
+        struct fl_groups_connection connections[2];
+        struct fl_groups_status status;
+        fl_groups_status(set->processes[n].groups, &status, connections, 2);
+        assert_int_equal(status.connection_count, 2);
+        for (int k = 0; k < 2; k++)
+            assert_in_range(connections[k].round_trip_us, TRIP_US, TRIP_US * 11 / 10);
+    }
+    assert_int_equal(sum_terms(set, burst.groups), terms);
+    set_destroy(set);
+}
