@@ -10,7 +10,10 @@
  *        them fails, the member sends WAKE on all its sleeping channels, or closes them.
  *   SL3  A member counts another as heard only up to the last answer of that process. It gets a flush before
  *        that answer is an election time-out old. So no election starts later than without sleep.
- *   SL4  Sleep postpones only heartbeats, election timers and the date's check. Other deadlines stay. */
+ *   SL4  Sleep postpones only heartbeats, election timers and the date's check. Other deadlines stay.
+ *   SL5  A process also speaks for a member that is awake, because heartbeats may wait behind other groups:
+ *        for a leader while its STATE says that it leads, and for a follower that has reached the leader's
+ *        term and reports no hung disk. SL1 and SL3 apply to that too. */
 #ifndef FL_HOST_SLEEP_H
 #define FL_HOST_SLEEP_H
 

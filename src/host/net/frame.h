@@ -175,6 +175,7 @@ struct fl__peer_state {
     bool is_saving;                  /* It saves a snapshot; or it leads, and a member does. See repeat.h. */
     bool listens;                    /* A client there waits for others' commands: fl_node_listen(). */
     bool has_damage;                 /* This process has found damage in its log. */
+    bool leads;                      /* It leads one of many groups: SL5 of host/sleep.h. */
     enum fl__free_space space;       /* See schedule.c. */
     fl_index receiving;              /* The snapshot that it is receiving; 0: none. See retention.c. */
     fl_index stored; /* Its disk has the committed log at least up to here. See retention.c. */

@@ -574,8 +574,9 @@ void fl__transport_tell_state(struct fl__transport *transport, const struct fl__
     for (uint32_t k = 0; k < transport->slot_count; k++) {
         struct fl__channel *channel = transport->slots[k].channel;
         struct fl__buffer *control = channel ? fl__channel_control(channel) : NULL;
+        const size_t size = control ? control->size : 0;
         if (control)
             fl__frame_put_state(control, standing);
-        transport->state_is_due |= channel && !control;
+        transport->state_is_due |= channel && (!control || control->size == size);
     }
 }

@@ -12,26 +12,36 @@
 
 /* ---------------------------------------------------------------------------------------- time and chance */
 
-/* When the member was last heard, if its channel sleeps; else 0. A channel that has just ended was alive
- * until now, or the sleep would have ended earlier. */
-static fl_time_us sleeper_heard_at(const struct fl__slot *slot, fl_time_us now)
+/* Whether the member's process speaks for it although their channel is awake (SL5 of host/sleep.h). */
+static bool is_spoken_for(const struct fl_node *node, const struct fl__slot *slot)
+{
+    const struct fl__peer_state *state = &slot->state;
+    const bool has_role = node->status.role == FL_LEADER ? slot->term_promised == node->status.term &&
+                                                               state->takes_part && !state->health.is_hung
+                                                         : state->leads;
+    return has_role && slot->replica->match.mismatch == 0 && fl__peer_is_vouched(slot);
+}
+
+/* When the member was last heard, if its process speaks for it; else 0. A sleeping channel that has just
+ * ended was alive until now, or the sleep would have ended earlier. */
+static fl_time_us process_heard_at(const struct fl_node *node, const struct fl__slot *slot, fl_time_us now)
 {
     const uint64_t number = slot->replica->sleeping_channel;
     if (number == 0)
-        return 0;
+        return is_spoken_for(node, slot) ? fl__peer_heard_at(slot) : 0;
     return slot->channel && slot->channel->number == number ? fl__peer_heard_at(slot) : now;
 }
 
 /* Tells the core of the signs of life since the last event (SL3 of host/sleep.h). The core's clock never goes
  * back, so the earliest sign comes first. */
-static __attribute__((noinline)) void hear_sleepers(struct fl_node *node, fl_time_us now)
+static __attribute__((noinline)) void hear_processes(struct fl_node *node, fl_time_us now)
 {
     if (node->is_closing)
         return;
     for (fl_time_us at = node->now, next; at <= now; at = next) {
         next = UINT64_MAX;
         for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-            const fl_time_us heard_at = sleeper_heard_at(&node->transport.slots[k], now);
+            const fl_time_us heard_at = process_heard_at(node, &node->transport.slots[k], now);
             if (heard_at == at)
                 fl_raft_hear(node->raft, at, node->transport.slots[k].member.id);
             else if (heard_at > at && heard_at < next)
@@ -43,8 +53,8 @@ static __attribute__((noinline)) void hear_sleepers(struct fl_node *node, fl_tim
 fl_time_us fl__node_now(struct fl_node *node)
 {
     const fl_time_us now = node->io->vtable->now(node->io);
-    if (node->is_asleep)
-        hear_sleepers(node, now);
+    if (node->is_asleep || (node->is_group && node->status.has_leader))
+        hear_processes(node, now);
     return node->now = now;
 }
 

@@ -101,6 +101,7 @@ static void tell(struct fl_node *node, bool is_drained, bool listens)
         .wants_comparison = node->snapshots.mismatch.is_asking,
         .is_saving = node->snapshots.is_saving,
         .listens = listens,
+        .leads = node->is_group && node->status.role == FL_LEADER,
         .has_damage = has_damage(node),
         .space = node->snapshots.has_ample_space ? FL__SPACE_AMPLE : FL__SPACE_LITTLE,
         .receiving = node->snapshots.receiving,

@@ -116,11 +116,16 @@ static void strike_leader(struct group_set *set, enum fault fault)
     }
 }
 
-/* The bounds are those of a waking group. Its deaf leader sends heartbeats for one more time-out. */
+/* The bounds are the same asleep and awake. A deaf leader sends heartbeats for one more time-out. */
 TEST(test_a_follower_gives_up_a_failed_leader_in_time)
 {
-    for (enum fault fault = KILLED; fault < FAULTS; fault++) {
+    for (int k = 0; k < 2 * FAULTS; k++) {
+        const enum fault fault = (enum fault)(k / 2);
         struct group_set *set = start(3);
+        if (k % 2) {
+            assert_int_equal(set_add(member_in(set, 0)), FL_OK);
+            assert_int_equal(count_sleepers(set), 0);
+        }
         const fl_time_us began_at = fl__world_now(set->world);
         const fl_term term = set_status(member_in(set, 1)).term;
         const fl_time_us wait_us =
@@ -259,15 +264,19 @@ static void on_preferred(void *context, int result)
     assert_int_equal(result, FL_OK);
 }
 
+/* An idle leader runs its maintenance once in a time-out, so it sees the end of the wait that much later. */
 TEST(test_the_leadership_returns_to_a_preferred_member_in_time)
 {
     static const struct fl_preference preference = {.name_count = 1, .names = {"p2"}};
-    struct group_set *set = start(3);
-    assert_int_equal(fl_node_prefer(member_in(set, 0)->node, &preference, on_preferred, NULL), FL_OK);
-    fl__world_advance(set->world, FL__RETURN_WAIT_TIMEOUTS * TIMEOUT_US + 5 * HEARTBEAT_US);
-    assert_int_equal(set_status(member_in(set, 2)).role, FL_LEADER);
-    await_sleep(set, 3);
-    set_destroy(set);
+    for (fl_time_us phase_us = 0; phase_us < 8 * SET_SECOND; phase_us += 7 * HEARTBEAT_US) {
+        struct group_set *set = start(3);
+        fl__world_advance(set->world, phase_us);
+        assert_int_equal(fl_node_prefer(member_in(set, 0)->node, &preference, on_preferred, NULL), FL_OK);
+        fl__world_advance(set->world, (FL__RETURN_WAIT_TIMEOUTS + 1) * TIMEOUT_US + 5 * HEARTBEAT_US);
+        assert_int_equal(set_status(member_in(set, 2)).role, FL_LEADER);
+        await_sleep(set, 3);
+        set_destroy(set);
+    }
 }
 
 TEST(test_a_sleeping_leader_hands_over_to_a_voter_with_more_links)
