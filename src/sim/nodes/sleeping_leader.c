@@ -3,6 +3,7 @@
 
 #include "host/node/host.h"
 #include "sim/common/marks.h"
+#include "sim/common/overload.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/neighbors.h"
@@ -12,6 +13,8 @@
 #define PATIENCE_US (6 * FL__SECOND)
 #define NOTICE_TIMEOUTS 4
 #define RECOVERY_TIMEOUTS 10
+#define OVERLOAD_TIMEOUTS 4 /* Too short for the leader's disk to count as stalled or outpaced. */
+#define PING_PART 8         /* Of a time-out: the most that a visit and a packet may take in an overload. */
 
 enum blow { KILL, FREEZE, CLOSE, CUT_OUTGOING, CUT_INCOMING, CUT_BOTH, BLOWS };
 
@@ -34,6 +37,62 @@ static struct fl__neighbor *find_sleeping_leader(struct fl_sim_life *life)
         leader = member->node->status.role == FL_LEADER ? member : leader;
     }
     return leader;
+}
+
+static struct fl__neighbor *await_sleeping_leader(struct fl_sim_life *life)
+{
+    const fl_time_us end = fl__life_now(life) + PATIENCE_US;
+    while (!find_sleeping_leader(life) && fl__life_now(life) < end && !life->result->failed)
+        run_a_moment(life);
+    fl__life_run(life, fl__life_after(life, 2 * life->plan.election_timeout_us), UINT64_MAX);
+    return find_sleeping_leader(life);
+}
+
+static bool may_overload(const struct fl_sim_life *life)
+{
+    const fl_time_us step_us = FL__OVERLOAD_VISIT_US + life->world->settings.network_time_us_max;
+    return PING_PART * step_us <= life->plan.election_timeout_us &&
+           !(life->options->without >> FL_SIM_PAUSE & 1);
+}
+
+/* Whether all members work, and the leader's process gets their processes' answers in time. */
+static bool is_undisturbed(struct fl_sim_life *life, const struct fl__neighbor *leader)
+{
+    for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
+        const struct fl_node *member = fl__neighbor_on(node, GROUP)->node;
+        if (node->power != FL__POWER_ON || !member || member->is_failed)
+            return false;
+    }
+    const struct fl__transport *transport = &leader->node->transport;
+    for (uint32_t k = 0; k < transport->slot_count; k++)
+        if (transport->slots[k].used && !fl__peer_is_vouched(&transport->slots[k]))
+            return false;
+    return true;
+}
+
+/* Gives no verdict if another fault interferes. */
+static void overload(struct fl_sim_life *life, struct fl__neighbor *leader)
+{
+    const fl_time_us timeout_us = life->plan.election_timeout_us,
+                     duration_us = OVERLOAD_TIMEOUTS * timeout_us;
+    const fl_time_us end = fl__life_now(life) + duration_us + timeout_us;
+    struct fl__chance *chance = fl__neighbors_chance(life->neighbors);
+    const fl_term term = leader->node->status.term;
+    bool is_judged = true;
+    fl__neighbor_propose(leader, 1, 1);
+    for (struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.count; node++) {
+        fl__life_tell(node, "overload", false, "lacks the CPU time for its groups");
+        fl__overload_begin(fl__neighbors_groups(node), fl__chance_from(chance, timeout_us, 2 * timeout_us),
+                           duration_us);
+    }
+    for (; fl__life_now(life) < end && !life->result->failed; run_a_moment(life)) {
+        is_judged = is_judged && is_undisturbed(life, leader);
+        for (uint32_t n = 0; is_judged && n < life->plan.count; n++) {
+            const struct fl__neighbor *member = fl__neighbor_on(&life->nodes[n], GROUP);
+            if (!member->node->status.has_leader || member->node->status.term != term)
+                fl__neighbor_fail(member, "V20", "has lost a healthy leader while it waited for the CPU");
+        }
+    }
 }
 
 static void strike(struct fl_sim_life *life, struct fl__neighbor *leader, enum blow blow)
@@ -89,14 +148,15 @@ void fl__sleeping_leader_strike(struct fl_sim_life *life)
     const enum blow blow = (enum blow)fl__chance_below(chance, BLOWS);
     if (fl__chance_is(chance, 500) || (life->options->without >> faults[blow] & 1))
         return;
-    const fl_time_us think_us = life->plan.think_us, end = fl__life_now(life) + PATIENCE_US;
+    const fl_time_us think_us = life->plan.think_us;
     life->plan.think_us = life->plan.election_timeout_us; /* Busy clients would cost many events. */
     fl__life_end_faults(life);
     fl__neighbors_rest(life->neighbors, true);
-    while (!find_sleeping_leader(life) && fl__life_now(life) < end && !life->result->failed)
-        run_a_moment(life);
-    fl__life_run(life, fl__life_after(life, 2 * life->plan.election_timeout_us), UINT64_MAX);
-    struct fl__neighbor *leader = find_sleeping_leader(life);
+    struct fl__neighbor *leader = await_sleeping_leader(life);
+    if (leader && may_overload(life)) {
+        overload(life, leader);
+        leader = await_sleeping_leader(life);
+    }
     if (leader) {
         const fl_term term = leader->node->status.term;
         strike(life, leader, blow);
