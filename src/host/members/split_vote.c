@@ -3,6 +3,7 @@
 
 #include "host/node/core_status.h"
 #include "host/node/host.h"
+#include "host/replication/tickets.h"
 
 static bool has_lowest_id(const struct fl_node *node)
 {
@@ -20,6 +21,8 @@ void fl__split_vote_look(struct fl__split_vote *split, struct fl_node *node)
         split->retry_at = 0;
     if (node->status.role != FL_CANDIDATE || !node->share.budget)
         return;
+    if (fl__tickets_durable_term(node) < node->status.term)
+        return; /* Its requests for votes have not left yet, and a retry would cancel them. */
     if (split->retry_at == 0)
         split->retry_at = node->now + 2 * node->options.heartbeat_us;
     if (node->now < split->retry_at)

@@ -1,9 +1,10 @@
 /* split_vote.h - ends a split vote early, for the nodes of a struct fl_groups.
  *
- * When a process dies, all groups that it led hold elections at once. Turns are long then, so two candidates
- * often ask each other at the same time, and both would wait for another election time-out. Instead, the
- * candidate with the lowest id among the connected members campaigns again after two heartbeats. It does so
- * once for each lost leader, so an election on slow disks still ends. */
+ * When a process dies, all groups that it led hold elections at once. Turns are long then, so two members
+ * often campaign at the same time. The core orders them only if each needs the other's pre-vote. Otherwise
+ * both could wait for another election time-out. Instead, the candidate with the lowest id among the
+ * connected members campaigns again, two heartbeats after it has asked for votes. It does so once for each
+ * lost leader, so an election on slow disks still ends. */
 #ifndef FL_HOST_MEMBERS_SPLIT_VOTE_H
 #define FL_HOST_MEMBERS_SPLIT_VOTE_H
 

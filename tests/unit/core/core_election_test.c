@@ -430,11 +430,28 @@ static void test_a_precandidate_still_grants(void **state)
     (void)state;
     votes_start_as_served(&single, 3, 4);
     single_campaign(&single);
-    struct fl_message request = votes_prevote(2, 5, 0, 0);
-    assert_true(votes_is_granted(&single, &request));
+    const struct fl_message longer_log = votes_prevote(2, 5, 1, 1), later_term = votes_prevote(2, 6, 0, 0);
+    assert_true(votes_is_granted(&single, &longer_log));
+    assert_true(votes_is_granted(&single, &later_term));
     votes_check_role(&single, FL_PRECANDIDATE, 4);
     assert_true(votes_grants(&single, 3, 5));
     votes_check_role(&single, FL_FOLLOWER, 5);
+    single_release(&single);
+}
+
+/* This replica reaches only one of four peers, so it cannot win, and must not block that peer. */
+static void test_the_lower_id_grants_a_crossing_pre_vote_once_its_own_is_granted(void **state)
+{
+    struct single single;
+    (void)state;
+    votes_start_as_served(&single, 5, 4);
+    single_campaign(&single);
+    const struct fl_message request = votes_prevote(2, 5, 0, 0);
+    assert_null(votes_ask(&single, &request));
+    assert_non_null(single_sent(&single, FL_MSG_PREVOTE, 2, 0));
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 2, 5, true);
+    assert_true(votes_is_granted(&single, &request));
+    votes_check_role(&single, FL_PRECANDIDATE, 4);
     single_release(&single);
 }
 
@@ -762,6 +779,7 @@ int main(void)
         cmocka_unit_test(test_a_pre_vote_for_a_term_that_is_not_higher_is_refused),
         cmocka_unit_test(test_a_precandidate_changes_nothing_until_a_majority_would_vote_for_it),
         cmocka_unit_test(test_a_precandidate_still_grants),
+        cmocka_unit_test(test_the_lower_id_grants_a_crossing_pre_vote_once_its_own_is_granted),
         cmocka_unit_test(test_a_precandidate_asks_again_whoever_refused),
         cmocka_unit_test(test_who_hears_a_leader_or_leads_notes_whom_it_ignores),
         cmocka_unit_test(test_what_is_refused_for_another_reason_is_not_noted),

@@ -74,9 +74,10 @@ TEST(test_each_group_belongs_to_its_own_application)
     set_destroy(set);
 }
 
+/* Of four survivors, two rivals can each get a majority of pre-votes without the other. */
 TEST(test_split_votes_end_before_an_election_time_out)
 {
-    struct group_set *set = set_start_all(set_create(3), SET_GROUPS);
+    struct group_set *set = set_start_all(set_create(5), SET_GROUPS);
     set->world->settings.network_time_us_min = set->world->settings.network_time_us_max = 15000;
     set_crash(&set->processes[0], FL__SURVIVES_NONE, 0);
     fl__world_advance(set->world, SET_SECOND * 9 / 10);
