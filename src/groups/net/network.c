@@ -2,7 +2,11 @@
  *
  * A route is an address that nodes dial. One dial serves all of them, and its HELLO tells which process is
  * there. Their streams then go on the connection to that process, whichever side has dialed it. A route is
- * forgotten after a few seconds, because an address may come to lead to another process. */
+ * forgotten after a few seconds, because an address may come to lead to another process.
+ *
+ * A failed dial is reported only to the nodes that have waited longest, because each report costs two visits
+ * to a group. The others wait for the next dial. Even among thousands, each gets the error every 10 to
+ * 20 seconds, so that it can log the cause and try another address. */
 #include "groups/net/network.h"
 
 #include "host/common/deadline.h"
@@ -15,7 +19,9 @@
 #define ROUND_MAX_US 250000
 #define ROUNDS_PER_TIMEOUT 8
 #define PULSES_PER_TIMEOUT_MIN 4
-#define RETRY_US 50000 /* After a dial has failed, connects fail at once for so long. */
+#define RETRY_US 50000 /* After a dial has failed, the next one waits for so long. */
+/* For each RETRY_US, one connect fails, and one more for so many slots of the table of streams. */
+#define SLOTS_PER_REPORT 512
 #define ROUTE_US 5000000
 #define HANDSHAKES_MAX 256 /* Accepted connections that are not up. Beyond, the oldest one is closed. */
 
@@ -27,8 +33,9 @@ struct route {
     struct fl__connection *dialed; /* In its handshake; NULL. */
     uint64_t nonce;                /* Of the process; 0: not known. */
     char name[FL_NAME_MAX];
-    fl_time_us dialed_at, retry_at;
+    fl_time_us dialed_at, ended_at, retry_at;
     int error;
+    uint64_t reports_left; /* Of that error. */
     bool is_in_book;
 };
 
@@ -68,7 +75,11 @@ static void end_dial(struct route *route, int error)
     }
     route->dialed = NULL;
     route->error = error == FL_EEXIST ? FL_ECLOSED : error;
-    route->retry_at = error == FL_OK ? 0 : now_of(route->network) + RETRY_US;
+    const fl_time_us now = now_of(route->network);
+    route->retry_at = error == FL_OK ? 0 : now + RETRY_US;
+    route->reports_left =
+        (now - route->ended_at) / RETRY_US * (1 + route->network->streams.slot_count / SLOTS_PER_REPORT) + 1;
+    route->ended_at = now;
 }
 
 static void on_dialed(struct fl_io_op *op)
@@ -89,6 +100,15 @@ static void maybe_dial(struct route *route)
     io->vtable->connect(io, &route->dial, route->address);
 }
 
+static void report_error(struct route *route)
+{
+    struct fl__link failed;
+    fl__link_init(&failed);
+    for (; route->reports_left > 0 && !fl__link_is_alone(&route->waiting); route->reports_left--)
+        fl__link_append(&failed, fl__link_take_first(&route->waiting));
+    fl__streams_fail_all(&failed, route->error);
+}
+
 static void advance_route(struct route *route)
 {
     struct fl__endpoint *endpoint = &route->network->streams.endpoint;
@@ -100,7 +120,7 @@ static void advance_route(struct route *route)
     if (connection)
         fl__streams_open_all(&route->waiting, connection);
     else if (now_of(route->network) < route->retry_at)
-        fl__streams_fail_all(&route->waiting, route->error);
+        report_error(route);
     else
         maybe_dial(route);
 }
