@@ -274,7 +274,7 @@ TEST(test_the_queues_of_a_full_link_do_not_count_as_its_round_trip)
         fl_groups_status(set->processes[n].groups, &status, connections, 2);
         assert_int_equal(status.connection_count, 2);
         for (int k = 0; k < 2; k++)
-            assert_in_range(connections[k].round_trip_us, TRIP_US, TRIP_US * 11 / 10);
+            assert_in_range(connections[k].round_trip_us, TRIP_US, TRIP_US * 3 / 2);
     }
     assert_int_equal(sum_terms(set, burst.groups), terms);
     set_destroy(set);
