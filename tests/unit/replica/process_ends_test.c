@@ -9,7 +9,9 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #define PATIENCE_US 60000000
@@ -188,6 +190,23 @@ TEST(test_one_kill_while_loading_or_saving_delays_no_start)
             assert_int_equal(run_child(callback == LOAD ? 'A' : 'B', callback, SIGKILL), IN_CALLBACK);
         place_remove(&place);
     }
+}
+
+/* The raw system call runs no fork handler, like a child that has not got the CPU yet. */
+TEST(test_a_child_that_has_not_run_yet_keeps_no_port)
+{
+    begin(false);
+    start('A');
+    const pid_t child = (pid_t)syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0);
+    if (child == 0) {
+        (void)syscall(SYS_nanosleep, &(struct timespec){.tv_sec = 30}, NULL);
+        (void)syscall(SYS_exit, 0);
+    }
+    assert_true(child > 0);
+    fl_replica_free(replica);
+    expect_service('A');
+    (void)kill(child, SIGKILL);
+    assert_int_equal(waitpid(child, NULL, 0), child);
 }
 
 TEST(test_a_restart_loop_blames_no_entry)
