@@ -57,18 +57,26 @@ static bool add_results(struct fl_pack *pack, PyObject *results)
 
 /* Python's state of the replica's thread. It is kept, because making it costs more than a small pack. */
 static _Thread_local PyThreadState *kept_thread;
+static PyInterpreterState *interpreter; /* Always the main one. */
 
-static void take_gil(void)
+/* Python 3.15 holds a guard while PyGILState_Ensure() makes a thread's state. A child that is forked
+ * meanwhile inherits that guard, and waits for it at its exit. So this function makes the state itself. */
+static PyGILState_STATE take_gil(void)
 {
-    if (kept_thread)
-        PyEval_RestoreThread(kept_thread);
-    else
-        (void)PyGILState_Ensure();
+    if (!kept_thread && Py_IsInitialized() && !PyGILState_GetThisThreadState())
+        kept_thread = PyThreadState_New(interpreter);
+    if (!kept_thread)
+        return PyGILState_Ensure(); /* The thread that opens the replica is one of Python's. */
+    PyEval_RestoreThread(kept_thread);
+    return PyGILState_UNLOCKED;
 }
 
-static void release_gil(void)
+static void release_gil(PyGILState_STATE lock)
 {
-    kept_thread = PyEval_SaveThread();
+    if (kept_thread)
+        (void)PyEval_SaveThread();
+    else
+        PyGILState_Release(lock);
 }
 
 static void end_thread(void *machine)
@@ -121,7 +129,7 @@ static int64_t now_us(void)
  * After a slow slice of queries, the replica delivers their results, and passes the rest again. */
 static void run_pack(PyObject *machine, struct fl_pack *pack, bool is_read)
 {
-    take_gil();
+    const PyGILState_STATE lock = take_gil();
     fl_pack_summarize(pack, ""); /* Members compare which calls have raised what, and no values. */
     int64_t began_us = now_us();
     for (Py_ssize_t count = 2; run_slice(machine, pack, is_read ? "query" : "apply", count);) {
@@ -131,7 +139,7 @@ static void run_pack(PyObject *machine, struct fl_pack *pack, bool is_read)
         if (is_read && count == 1)
             break;
     }
-    release_gil();
+    release_gil(lock);
 }
 
 static void apply_pack(void *machine, struct fl_pack *pack)
@@ -147,26 +155,26 @@ static void query_pack(void *machine, struct fl_pack *pack)
 /* After an error the timer is due, as after a MemoryError in Machine.next_timer(). */
 static uint64_t next_timer(void *machine)
 {
-    take_gil();
+    const PyGILState_STATE lock = take_gil();
     PyObject *number = PyObject_CallMethod(machine, "next_timer", NULL);
     const uint64_t time_us = number ? PyLong_AsUnsignedLongLong(number) : 0;
     if (PyErr_Occurred())
         PyErr_WriteUnraisable(NULL);
     Py_XDECREF(number);
-    release_gil();
+    release_gil(lock);
     return time_us;
 }
 
 static bool timer(void *machine, const struct fl_command *now)
 {
-    take_gil();
+    const PyGILState_STATE lock = take_gil();
     PyObject *result =
         PyObject_CallMethod(machine, "timer", "NK", entry_of(now), (unsigned long long)now->seed);
     const bool has_run = result == Py_True;
     if (PyErr_Occurred())
         PyErr_WriteUnraisable(NULL);
     Py_XDECREF(result);
-    release_gil();
+    release_gil(lock);
     return has_run;
 }
 
@@ -184,7 +192,7 @@ static uint64_t saved_number(PyObject *machine, const char *name)
 /* Writing and reading wait for the disk, so they run without the GIL. */
 static bool save(void *machine, struct fl_output *out)
 {
-    const PyGILState_STATE lock = PyGILState_Ensure();
+    const PyGILState_STATE lock = take_gil();
     PyObject *bytes = PyObject_CallMethod(machine, "save", "I", (unsigned)fl_output_level(out));
     char *data;
     Py_ssize_t size;
@@ -200,7 +208,7 @@ static bool save(void *machine, struct fl_output *out)
     if (PyErr_Occurred())
         PyErr_WriteUnraisable(NULL);
     Py_XDECREF(bytes);
-    PyGILState_Release(lock);
+    release_gil(lock);
     return is_saved;
 }
 
@@ -210,7 +218,7 @@ static bool load(void *machine, struct fl_input *in)
     if (fl_input_read(in, &head, sizeof head) != sizeof head || le64toh(head) > (uint64_t)PY_SSIZE_T_MAX)
         return false;
     const size_t size = (size_t)le64toh(head);
-    const PyGILState_STATE lock = PyGILState_Ensure();
+    const PyGILState_STATE lock = take_gil();
     PyObject *bytes = PyBytes_FromStringAndSize(NULL, (Py_ssize_t)size), *result = NULL;
     if (bytes) {
         char *data = PyBytes_AsString(bytes);
@@ -224,21 +232,21 @@ static bool load(void *machine, struct fl_input *in)
         PyErr_WriteUnraisable(NULL);
     Py_XDECREF(result);
     Py_XDECREF(bytes);
-    PyGILState_Release(lock);
+    release_gil(lock);
     return is_loaded;
 }
 
 static uint64_t checksum(void *machine)
 {
-    const PyGILState_STATE lock = PyGILState_Ensure();
+    const PyGILState_STATE lock = take_gil();
     const uint64_t value = saved_number(machine, "checksum");
-    PyGILState_Release(lock);
+    release_gil(lock);
     return value;
 }
 
 bool fl__python_trial(void *machine, bool is_checkpoint, char *text, size_t size)
 {
-    const PyGILState_STATE lock = PyGILState_Ensure();
+    const PyGILState_STATE lock = take_gil();
     PyObject *result = PyObject_CallMethod(machine, "trial", "N", PyBool_FromLong(is_checkpoint));
     int has_verdict = true;
     const char *detail;
@@ -247,12 +255,14 @@ bool fl__python_trial(void *machine, bool is_checkpoint, char *text, size_t size
     else
         PyErr_WriteUnraisable(NULL);
     Py_XDECREF(result);
-    PyGILState_Release(lock);
+    release_gil(lock);
     return has_verdict;
 }
 
 struct fl_application fl__python_application(PyObject *machine, uint16_t checksum_format, bool has_timer)
 {
+    if (!interpreter)
+        interpreter = PyInterpreterState_Get();
     return (struct fl_application){.state = machine,
                                    .apply_pack = apply_pack,
                                    .query_pack = query_pack,
