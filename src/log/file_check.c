@@ -146,8 +146,8 @@ static void check_next(struct fl__file_check *check)
     struct fl__needed_file *needed = &check->current;
     char path[FL__PATH_MAX];
     while (check->get_needed(check->context, check->next++, needed)) {
-        if (!check->names ||
-            !bsearch(needed->name, check->names, check->name_count, sizeof *check->names, compare_names)) {
+        if (!check->lacks_names && (!check->names || !bsearch(needed->name, check->names, check->name_count,
+                                                              sizeof *check->names, compare_names))) {
             end_check(check, true);
             return;
         }
@@ -168,7 +168,9 @@ static void check_next(struct fl__file_check *check)
 static void on_listed(struct fl_io_op *op)
 {
     struct fl__file_check *check = op->owner;
-    if (check->lacks_names || (op->result < 0 && op->result != FL_ENOENT)) {
+    if (op->result == FL_EMFILE) { /* find_file() needs no descriptor, so open files are still checked. */
+        check->lacks_names = check->is_unproven = true;
+    } else if (check->lacks_names || (op->result < 0 && op->result != FL_ENOENT)) {
         check->is_unproven = true;
         end_check(check, false);
         return;

@@ -49,7 +49,8 @@ void fl__deletions_check(struct fl__life_node *node)
         fl__life_fail(node->life, "S10", "S10: a node misses its snapshot, and none was deleted");
     if (node->notice_by == 0 || node->node->is_failed)
         return;
-    if (engine->paused_until >= now || engine->suspended_until >= now || engine->hung_until >= now)
+    if (engine->paused_until >= now || engine->suspended_until >= now || engine->hung_until >= now ||
+        engine->shortage == FL_EMFILE)
         node->notice_by = now + NOTICE_US;
     if (now > node->notice_by)
         fl__life_fail(node->life, "S11", "S11: a node goes on ten seconds after its files were deleted");

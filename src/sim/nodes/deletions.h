@@ -1,7 +1,8 @@
 /* deletions.h - deletes the files of a running node, and checks what the nodes make of it.
  *
  *   S10  A node reports deleted files only if some were deleted.
- *   S11  It is out of service within ten seconds, unless its machine pauses or its disk hangs. */
+ *   S11  It is out of service within ten seconds, unless its machine pauses or its disk hangs. Without
+ *        descriptors it can check only the files that are open. */
 #ifndef FL_SIM_NODES_DELETIONS_H
 #define FL_SIM_NODES_DELETIONS_H
 

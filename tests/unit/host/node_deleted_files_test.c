@@ -73,6 +73,20 @@ TEST(test_each_file_of_log_and_vote_is_missed_and_the_other_members_go_on)
     }
 }
 
+TEST(test_a_node_without_descriptors_misses_an_open_log_file)
+{
+    struct nodes nodes;
+    begin(&nodes, 1, 0);
+    fl__memory_set_shortage(nodes.hosts[0].io, FL_EMFILE);
+    nodes_run(&nodes, NOTICE_US);
+    assert_int_equal(nodes_status(&nodes, 0).disk_error, FL_OK);
+    const struct fl__wal *wal = nodes.hosts[0].node->wal;
+    const struct fl__needed_file needed = fl__wal_needed(wal, fl__wal_needed_count(wal) - 1);
+    lose(&nodes, needed.name, false);
+    assert_stops(&nodes, needed.name);
+    nodes_end(&nodes);
+}
+
 /* The identity, and then the files of the vote and the log. */
 static void path_of_needed(struct nodes *nodes, uint32_t k, char path[64])
 {
