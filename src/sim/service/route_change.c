@@ -62,5 +62,6 @@ void fl__route_change_strike(struct fl_sim_life *life)
     }
     fl__neighbors_rest(life->neighbors, false);
     fl__life_end_faults(life);
+    life->prompt_reads.situation = 0; /* Messages on their way still take the longer time. */
     life->plan.think_us = think_us;
 }
