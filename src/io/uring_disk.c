@@ -6,7 +6,8 @@
  *
  * The log fills each write up to the end of a block, and begins the next one in that block or right behind
  * it. So one block of the file is all that has to be in memory, and nothing is read. A window has this block,
- * and room in which the next write is put together.
+ * and room in which the next write is put together. Whole blocks of zeros at the end of a write do not count
+ * here: the log sends them ahead, and continues before them.
  *
  * A write that does not continue the last one is done as on libuv, which also syncs all that came before it,
  * and then opens the window. While a file has a window, the block in it is the one on the disk. So changes of
@@ -43,6 +44,22 @@ static uint64_t end_of(const struct file_request *request)
     uint64_t end = request->offset;
     for (uint32_t k = 0; k < request->buffer_count; k++)
         end += request->buffers[k].size;
+    return end;
+}
+
+static bool is_zero_block(struct fl_io_buffer buffer)
+{
+    const char *data = buffer.data;
+    return buffer.size == BLOCK && data[0] == 0 && memcmp(data, data + 1, BLOCK - 1) == 0;
+}
+
+/* Where the window ends after this write. */
+static uint64_t end_before_zeros(const struct file_request *request)
+{
+    uint64_t end = end_of(request);
+    for (uint32_t k = request->buffer_count;
+         end - request->offset > BLOCK && is_zero_block(request->buffers[k - 1]); k--)
+        end -= BLOCK;
     return end;
 }
 
@@ -139,7 +156,7 @@ static int64_t perform_beside(struct file_request *request)
     window->end = 0;
     int64_t result = fl__file_perform_write(request);
     if (result > 0 && end_of(request) % BLOCK == 0)
-        open_window(window, descriptor, end_of(request));
+        open_window(window, descriptor, end_before_zeros(request));
     if (window->descriptor > 0)
         fl__fork_withhold(request->base.engine, window->descriptor);
     return result;
@@ -183,8 +200,8 @@ void fl__uring_on_written(struct file_request *request, int64_t result)
     uint64_t end = end_of(request), size = end - block_begin(request->offset);
     window->writing = NULL;
     if (result == (int64_t)size) {
-        memcpy(window->last, window->room + size - BLOCK, BLOCK);
-        window->end = end;
+        window->end = end_before_zeros(request);
+        memcpy(window->last, window->room + size - (end - window->end) - BLOCK, BLOCK);
         fl__file_count_written(request->base.engine);
         fl__file_finish(request, (int64_t)(end - request->offset));
     } else if (result >= 0 || result == -EINVAL || result == -EOPNOTSUPP || result == -EAGAIN ||

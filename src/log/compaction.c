@@ -35,7 +35,8 @@ static void on_removed(struct fl_io_op *op)
 static void on_closed(struct fl_io_op *op)
 {
     struct fl__keeper *keeper = op->owner;
-    const struct fl__spare file = {keeper->layout->segments[0].number, keeper->layout->segments[0].size};
+    const struct fl__segment *first = &keeper->layout->segments[0];
+    const struct fl__spare file = {first->number, first->size, first->unwritten};
     char path[FL__PATH_MAX];
     if (!keeper->gives_way && keeper->wants_spare(keeper->context) && fl__spare_add(keeper->spares, file)) {
         forget_first(keeper);

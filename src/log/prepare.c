@@ -8,13 +8,10 @@
  * has not come to this file.
  *
  * Whatever is written here stands before the log's own syncs in the disk's queue, and clients wait for those.
- * So the zeros go piece by piece, each synced, with pauses in which the disk is the log's alone; only when
- * the log has come to the end of its file and waits for this one is the rest of it made at once. The
- * same holds on a disk that is very slow, or was full. While the log is busy, the pauses last until it needs
- * the next piece: the file is then ready when the current one is half full.
- *
- * The zeros make later syncs faster, but double the bytes that the disk writes. So the space is only reserved
- * while the log's writes are large or wait for the file, and where a journal takes the small writes.
+ * So the zeros go piece by piece, each synced, and only while the log rests. The rest of the file is reserved
+ * without zeros when the current one is half full, and on a disk that is very slow, or was full. The log's
+ * own writes then bring the zeros: see batch.c. Zeros double the bytes that the disk writes, so the space is
+ * also only reserved while the log's writes are large, and where a journal takes the small writes.
  *
  * Where the disk has no space for it, what was made of it is removed, and it is tried again every few
  * seconds: the current file lies on the disk whole, so what fits there can still be written. If even removing
@@ -28,13 +25,9 @@
 
 #define RETRY_US 5000000
 #define SLOW_PIECE_US 250000 /* At this pace the pieces would take minutes, so the rest is made at once. */
-#define PIECES 256           /* Of a file of the full size. A smaller file has fewer. */
-#define PIECE_MIN ((uint64_t)4 << 10)
-#define PIECE_MAX ((uint64_t)256 << 10)
 #define LARGE_WRITE ((uint64_t)128 << 10)
 #define AMPLE_SPACE ((int64_t)1 << 20) /* To create an empty file. */
 #define PAUSE_PART 3                   /* A pause is so many times as long as the piece before it took. */
-#define LEAD 2 /* Beside a busy log, the next file fills so many times as fast as the current one. */
 
 enum step {
     NOTHING,
@@ -82,6 +75,7 @@ static void begin(struct fl__preparer *preparer)
     const struct fl__spare spare = fl__spare_take(preparer->spares);
     preparer->name = spare.number;
     preparer->is_used_again = preparer->name != 0;
+    preparer->next.unwritten = spare.unwritten;
     if (preparer->is_used_again)
         preparer->next.size = spare.size;
     open_file(preparer);
@@ -195,19 +189,18 @@ static void give_up(struct fl__preparer *preparer)
     }
 }
 
-static uint64_t piece_size(const struct fl__preparer *preparer)
+static bool is_due(const struct fl__preparer *preparer)
 {
-    uint64_t size = preparer->options->segment_size / PIECES;
-    return size < PIECE_MIN ? PIECE_MIN : size > PIECE_MAX ? PIECE_MAX : size;
+    return preparer->is_hurried || preparer->log_end > preparer->log_file_size / 2;
 }
 
 static void fill(struct fl__preparer *preparer)
 {
     struct fl_io *io = preparer->io;
-    uint64_t left = preparer->next.size - preparer->filled, piece = piece_size(preparer);
-    const bool skips_zeros = preparer->options->budget || preparer->usual_write_size >= LARGE_WRITE ||
-                             (preparer->is_hurried && preparer->usual_write_size > 0);
-    preparer->filled += skips_zeros || preparer->is_hurried || left < piece ? left : piece;
+    const uint64_t left = preparer->next.size - preparer->filled, piece = fl__zeros_size(preparer->options);
+    const bool skips_zeros = piece == 0 || preparer->usual_write_size >= LARGE_WRITE || is_due(preparer);
+    preparer->filled += skips_zeros || left < piece ? left : piece;
+    preparer->next.unwritten += skips_zeros ? left : 0;
     preparer->step = FILLING;
     preparer->began_at = io->vtable->now(io);
     const bool is_refused = !preparer->may_grow(preparer->context);
@@ -229,13 +222,6 @@ static void pause(struct fl__preparer *preparer)
     preparer->step = PAUSING;
     preparer->is_log_busy = false;
     io->vtable->timer(io, &preparer->op, now + preparer->pause_us);
-}
-
-/* Whether the next piece would delay the log's writes, and is not needed yet. */
-static bool is_ahead_of_busy_log(const struct fl__preparer *preparer)
-{
-    return preparer->is_log_busy && !preparer->is_hurried &&
-           preparer->filled * preparer->log_file_size > LEAD * preparer->log_end * preparer->next.size;
 }
 
 static void remove_spare(struct fl__preparer *preparer)
@@ -380,7 +366,7 @@ static void on_step(struct fl_io_op *op)
     } else if (preparer->step == PAUSING) {
         if (preparer->is_closing)
             close_file(preparer);
-        else if (is_ahead_of_busy_log(preparer))
+        else if (preparer->is_log_busy && !is_due(preparer))
             pause(preparer);
         else
             fill(preparer);

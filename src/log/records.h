@@ -98,13 +98,17 @@ struct fl__batch {
     size_t size, capacity;
     struct fl__batch_part *parts;
     uint32_t part_capacity;
+    uint32_t zero_pages; /* So many follow the batch if it enters reserved space. */
 };
 /* Empties it, and makes room for so many records that take `size` bytes in all. False: no memory. */
-FL_MUST_USE bool fl__batch_begin(struct fl__batch *batch, uint64_t size, uint32_t records);
+FL_MUST_USE bool fl__batch_begin(struct fl__batch *batch, const struct fl__wal_options *options,
+                                 uint64_t size, uint32_t records);
 /* Adds one at its place, as in record.c, and sets its checksum. A large body is borrowed. */
 void fl__batch_add(struct fl__batch *batch, struct fl__record *record, uint64_t place, const void *body);
-/* The buffers are filled in. The last record ends there, in a file of that size. */
-void fl__batch_end(struct fl__batch *batch, uint64_t end, uint64_t file_size);
+/* How many zeros one write may put into reserved space: whole pages. */
+uint64_t fl__zeros_size(const struct fl__wal_options *options);
+/* Pads the batch, whose last record is at the segment's end, and fills in its buffers. */
+void fl__batch_end(struct fl__batch *batch, struct fl__segment *segment);
 /* The batch is durable at the end of this segment: updates the segment's samples. */
 void fl__batch_sample(const struct fl__batch *batch, struct fl__segment *segment);
 void fl__batch_release(struct fl__batch *batch);
@@ -125,6 +129,8 @@ struct fl__segment {
     struct fl_io_file *file;
     uint64_t size; /* Of the file. */
     uint64_t end;  /* Of what is written or being written; FL__SEGMENT_HEADER if nothing. */
+    /* The bytes at the file's end that are only reserved. It is an estimate, and 0 after a restart. */
+    uint64_t unwritten;
     /* The last entry that the log had when it went on here, as written, and the last record's checksum. */
     fl_index last_before;
     fl_term term_before;
@@ -143,7 +149,7 @@ struct fl__stretch {
 /* ------------------------------------------------------------------------------------------------ spare.c */
 
 struct fl__spare {
-    uint64_t number, size;
+    uint64_t number, size, unwritten; /* As in struct fl__segment. */
 };
 
 /* Files that can be used again, in this order. */

@@ -90,7 +90,7 @@ int fl__spare_sort_out(struct fl_io *io, const struct fl__wal_options *options, 
     const uint64_t size = is_wanted ? measure(io, path) : 0;
     if (size >= options->first_segment_size && size <= options->segment_size &&
         layout->size + out->spares.size + size <= options->log_size_max &&
-        fl__spare_add(&out->spares, (struct fl__spare){number, size}))
+        fl__spare_add(&out->spares, (struct fl__spare){.number = number, .size = size}))
         return FL_OK;
     io->vtable->unlink(io, &op, path);
     return (int)io->vtable->wait(io, &op);

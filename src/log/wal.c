@@ -380,7 +380,7 @@ static void start_batch(struct fl__wal *wal)
     uint32_t count = fl__wal_measure(wal, &need);
     if (!find_segment(wal, need, count > 1))
         return;
-    if (!fl__batch_begin(&wal->batch, need, count + 1)) {
+    if (!fl__batch_begin(&wal->batch, &wal->options, need, count + 1)) {
         fail(wal, FL_ENOMEM, "no memory for a batch");
         return;
     }
@@ -394,7 +394,7 @@ static void start_batch(struct fl__wal *wal)
         fail(wal, FL_ENOMEM, "no memory for its index");
         return;
     }
-    fl__batch_end(&wal->batch, fl__layout_current(&wal->layout)->end, fl__layout_current(&wal->layout)->size);
+    fl__batch_end(&wal->batch, fl__layout_current(&wal->layout));
     wal->wants_mark = false;
     wal->is_writing = true;
     write_batch(wal);

@@ -119,7 +119,8 @@ static inline void close_log(struct machine *machine)
 /* An entry of term 1, with a body that nobody looks at. */
 static inline void append_plain(struct machine *machine, fl_index index, size_t size)
 {
-    char data[16384];
+    char data[65536];
+    assert_true(size <= sizeof data);
     memset(data, 'x', size);
     const struct fl__entry model = {.index = index, .term = 1, .kind = FL_ENTRY_COMMAND};
     struct fl__entry *entry = fl__entry_create(NULL, &model, data, size);

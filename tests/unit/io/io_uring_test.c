@@ -154,6 +154,36 @@ static void test_a_log_is_written_without_a_thread_and_nothing_is_read(void **st
     free(twin);
 }
 
+/* As the log writes into reserved space. The new bytes may be zeros too, and end at any place of a block. */
+static void test_a_log_continues_before_its_blocks_of_zeros(void **state)
+{
+    enum { AHEAD = 5 };
+    static const char zeros[BLOCK];
+    struct io_world *world = *state;
+    char *twin;
+    struct fl_io_file *file = open_used(world, &twin);
+    unsigned long long before = 0;
+    unsigned seed = 3;
+    for (size_t k = 0, at = 0, size; k < 200; k++, at += size) {
+        size = k % 7 == 6 ? BLOCK - at % BLOCK : 1 + (size_t)rand_r(&seed) % (2 * BLOCK);
+        const size_t whole = (at + size + BLOCK - 1) / BLOCK * BLOCK - at, ahead = k % 3 == 0 ? AHEAD : 0;
+        struct fl_io_buffer buffers[1 + AHEAD] = {{twin + at, whole}};
+        struct fl_io_op op = {0};
+        memset(twin + at, 0, whole + ahead * BLOCK);
+        memset(twin + at, k % 5 == 4 ? 0 : (int)k + 1, size);
+        for (size_t place = 1; place <= ahead; place++)
+            buffers[place] = (struct fl_io_buffer){zeros, BLOCK};
+        world->io->vtable->write(world->io, &op, file, buffers, (uint32_t)(1 + ahead), at, true);
+        assert_int_equal(world->io->vtable->wait(world->io, &op), whole + ahead * BLOCK);
+        before = k == 0 ? count_bytes_called() : before;
+    }
+    if (may_be_direct(world))
+        assert_in_range(count_bytes_called() - before, 0, BLOCK - 1);
+    assert_same(world, file, twin, FILE_SIZE);
+    io_close(world, file);
+    free(twin);
+}
+
 static void test_a_stale_page_replaces_nothing_that_was_written_directly(void **state)
 {
     struct io_world *world = *state;
@@ -451,6 +481,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IO_TEST(test_a_used_file_keeps_what_lies_around_durable_writes),
         IO_TEST(test_a_stale_page_replaces_nothing_that_was_written_directly),
+        IO_TEST(test_a_log_continues_before_its_blocks_of_zeros),
         IO_TEST(test_writes_at_once_into_one_block_all_count),
         IO_TEST(test_a_file_that_is_cut_and_grows_holds_zeros),
         IO_TEST(test_the_end_comes_with_the_last_bytes),

@@ -1,4 +1,4 @@
-/* wal_pace_test.c - how fast the log's next file is filled with zeros while the current one is busy. */
+/* wal_pace_test.c - when the log's files are filled with zeros. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -70,15 +70,63 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void test_the_zeros_keep_twice_the_pace_of_a_busy_log(void **state)
+/* Returns how many pages the write has beyond those of its records. */
+static uint64_t write_sized(struct fixture *fixture, uint32_t size)
+{
+    const struct fl__wal *wal = fixture->machine.wal;
+    append_plain(&fixture->machine, ++fixture->last, size);
+    fl__world_advance(fixture->machine.world, (fl_time_us)3 * OPERATION_US);
+    uint64_t end = wal->writing_at;
+    for (uint32_t k = 0; k < wal->batch.part_count; k++)
+        end += wal->batch.buffers[k].size;
+    return (end - fl__layout_current(&wal->layout)->end) / FL__PAGE_SIZE;
+}
+
+/* A file of 256 pieces gets one page of zeros at a time, so every second page is entered with a padding. */
+static uint64_t count_padded_writes(struct fixture *fixture, uint32_t size, uint64_t total)
+{
+    const struct fl__wal *wal = fixture->machine.wal;
+    uint64_t count = 0;
+    for (const uint64_t until = fl__wal_written(wal) + total; fl__wal_written(wal) < until;)
+        count += write_sized(fixture, size);
+    return count;
+}
+
+static void enter_second_file(struct fixture *fixture)
+{
+    const struct fl__wal *wal = fixture->machine.wal;
+    while (wal->layout.segment_count < 2 || fl__layout_current(&wal->layout)->end < 4 * PIECE_SIZE)
+        write_entry(fixture);
+}
+
+static void test_no_zeros_compete_with_a_busy_log(void **state)
 {
     struct fixture *fixture = *state;
-    for (uint64_t size = FILE_SIZE / 16; size < FILE_SIZE / 2; size += FILE_SIZE / 16) {
-        write_until(fixture, size);
-        assert_in_range(filled_size(fixture), 2 * size - 2 * PIECE_SIZE, 2 * size + 2 * PIECE_SIZE);
-    }
+    write_until(fixture, FILE_SIZE / 2 - PIECE_SIZE);
+    assert_in_range(filled_size(fixture), 0, 2 * PIECE_SIZE);
     write_until(fixture, FILE_SIZE / 2 + 2 * PIECE_SIZE);
     assert_int_equal(ready_size(fixture), FILE_SIZE);
+}
+
+static void test_only_small_writes_bring_zeros_into_reserved_space(void **state)
+{
+    struct fixture *fixture = *state;
+    enter_second_file(fixture);
+    assert_in_range(count_padded_writes(fixture, COMMAND_SIZE, 20 * PIECE_SIZE), 9, 11);
+    assert_int_equal(count_padded_writes(fixture, 40000, 200000), 0);
+    assert_in_range(count_padded_writes(fixture, COMMAND_SIZE, 20 * PIECE_SIZE), 9, 11);
+    while (fixture->machine.wal->layout.segment_count < 3)
+        write_entry(fixture);
+    assert_int_equal(file_size(fixture->disk, "data/log-0000000000000002"), FILE_SIZE);
+}
+
+static void test_a_file_that_was_filled_at_rest_gets_no_more_zeros(void **state)
+{
+    struct fixture *fixture = *state;
+    write_entry(fixture);
+    fl__world_advance(fixture->machine.world, (fl_time_us)FILE_SIZE / PIECE_SIZE * 8 * OPERATION_US);
+    enter_second_file(fixture);
+    assert_int_equal(count_padded_writes(fixture, COMMAND_SIZE, 20 * PIECE_SIZE), 0);
 }
 
 static void test_a_larger_next_file_is_ready_when_the_current_one_is_half_full(void **state)
@@ -105,9 +153,6 @@ static void test_a_busy_log_does_not_delay_a_file_that_is_waited_for(void **stat
 {
     struct fixture *fixture = *state;
     write_until(fixture, FILE_SIZE / 16);
-    for (const size_t before = filled_size(fixture); filled_size(fixture) == before;)
-        write_entry(fixture);
-    write_entry(fixture); /* The next piece is now due in about six entries. */
     fl__wal_make_room(fixture->machine.wal, 1, COMMAND_SIZE);
     write_entry(fixture);
     write_entry(fixture);
@@ -117,7 +162,11 @@ static void test_a_busy_log_does_not_delay_a_file_that_is_waited_for(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_the_zeros_keep_twice_the_pace_of_a_busy_log, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_no_zeros_compete_with_a_busy_log, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_only_small_writes_bring_zeros_into_reserved_space, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_file_that_was_filled_at_rest_gets_no_more_zeros, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_a_larger_next_file_is_ready_when_the_current_one_is_half_full,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_next_file_is_finished_when_the_log_rests, set_up, tear_down),

@@ -759,8 +759,8 @@ static void test_a_full_disk_removes_only_spare_files_that_the_log_has_left(void
     enum { LEFT = 3, OLDEST = 5, PREPARED = 9 };
     struct fl__spares spares = {0};
     (void)state;
-    assert_true(fl__spare_add(&spares, (struct fl__spare){PREPARED, SEGMENT_SIZE}));
-    assert_true(fl__spare_add(&spares, (struct fl__spare){LEFT, SEGMENT_SIZE}));
+    assert_true(fl__spare_add(&spares, (struct fl__spare){PREPARED, SEGMENT_SIZE, 0}));
+    assert_true(fl__spare_add(&spares, (struct fl__spare){LEFT, SEGMENT_SIZE, 0}));
     assert_int_equal(fl__spare_drop(&spares, OLDEST), LEFT);
     assert_int_equal(fl__spare_drop(&spares, OLDEST), 0);
     assert_int_equal(fl__spare_take(&spares).number, PREPARED);
