@@ -42,8 +42,8 @@ for name in replica ${BENCH_PEERS-control never_blocks before propose skeleton c
     command="$work/$name $work/$name.data $port"
     port=$((port + 3))
     [ "$name" != skeleton ] || command="$work/skeleton --load $work/skeleton.data"
-    # A running cluster has filled its cache, and uses its log files again.
-    enter warm-up "$name" "$command" "1.5 write 128 256"
+    # A running cluster has filled its cache, and has large log files.
+    enter warm-up "$name" "$command" "$turn write 128 256"
     for load in ${BENCH_LOADS-1x256 16x256 128x256 8192x256 8192x16 read.1x16 read.64x16}; do
         shape=${load#read.} mode=write
         [ "$shape" = "$load" ] || mode='read'

@@ -13,7 +13,7 @@ word is the turn's seconds. When all that it has begun is done, it prints "OPERA
 may follow, which cover all turns of this load; the last ones are shown as NAME.LOAD.KEY.
 
 PIDS are the servers that the command loads; without them, the command itself is the server. If PAUSED is not empty,
-the servers are stopped between their turns. The load `warm-up` has one round, and no output."""
+the servers are stopped between their turns. The load `warm-up` has WARM_UP_ROUNDS, and no output."""
 import contextlib
 import math
 import os
@@ -31,6 +31,7 @@ from pathlib import Path
 
 ANSWER_MAX_S = 60
 ROUNDS_MIN = 6  # Fewer rounds have no interval of 95 %.
+WARM_UP_ROUNDS = 80
 QUIET_S, QUIET_CORES, SETTLE_MAX_S = 0.008, 0.15, 2.0
 
 
@@ -51,6 +52,14 @@ def cpu_seconds(pids: list[int]) -> dict[int, float]:
     return times
 
 
+def written_bytes(pids: list[int]) -> int:
+    total = 0
+    for pid in pids:
+        with contextlib.suppress(OSError):
+            total += int(Path(f"/proc/{pid}/io").read_text().partition("\nwrite_bytes:")[2].split()[0])
+    return total
+
+
 def cpu_between(before: dict[int, float], after: dict[int, float]) -> float:
     return sum(seconds - before.get(pid, 0) for pid, seconds in after.items())
 
@@ -69,14 +78,15 @@ class Contestant:
             os.kill(pid, number)
 
     def settle(self) -> dict[int, float]:
-        """Waits for the end of a snapshot or a rewrite, which would slow down the next contestant."""
+        """Waits for the end of a snapshot, a rewrite or a log file's zeros, which would slow down the next turn."""
         self.send_signal(signal.SIGSTOP)
         pids, deadline = with_descendants(self.pids), time.monotonic() + SETTLE_MAX_S
         after = cpu_seconds(pids)
         while time.monotonic() < deadline:
+            written = written_bytes(pids)
             time.sleep(QUIET_S)
             before, after = after, cpu_seconds(pids)
-            if cpu_between(before, after) < QUIET_S * QUIET_CORES:
+            if cpu_between(before, after) < QUIET_S * QUIET_CORES and written_bytes(pids) == written:
                 break
         return after
 
@@ -166,7 +176,9 @@ def main() -> None:
         for load, name, command, order, pids, paused in plan:
             servers = [int(pid) for pid in pids.split()] or [programs[command].child.pid]
             loads.setdefault(load, []).append(Contestant(name, programs[command].obeying(order), servers, bool(paused)))
-        run_round(loads.pop("warm-up", []))
+        warming = loads.pop("warm-up", [])
+        for _ in range(WARM_UP_ROUNDS):
+            run_round(warming)
         for load, contestants in loads.items():
             compare(load, contestants, float(sys.argv[2]), sys.argv[3:])
 

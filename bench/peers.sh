@@ -171,7 +171,7 @@ enter_server() {
     enter "$1" "$2" "$work/load --turns --port $server_port --pid ${server_pids%% *} $waits $3" "${4:-}" "$server_pids"
 }
 
-# start_servers NAME...: starts those that are installed, and sets `servers`. Each one gets all keys of load.c, and writes until it uses its log files again.
+# start_servers NAME...: starts those that are installed, and sets `servers`. Each one gets all keys of load.c, and writes until its log files are large.
 start_servers() {
     build load
     build fill
@@ -187,7 +187,7 @@ start_servers() {
         case $server in
         etcd | skeleton) ;;
         *)
-            enter_server warm-up "$server" "--depth 16" 2
+            enter_server warm-up "$server" "--depth 16"
             "$work/fill" "$server_port" 100000 "SET k:# %%%%%%%%%%%%%"
             ;;
         esac

@@ -15,8 +15,8 @@ start_servers fairlead
 "$fairlead" up 3 --tls --dir "$work/tls.cluster" --port $((port + 30)) >/dev/null
 start_redis --tls-port $((redis_port + 1)) --tls-cert-file "$files/n1.crt" --tls-key-file "$files/n1.key" \
     --tls-ca-cert-file "$files/ca.crt" --tls-auth-clients no
-enter_server warm-up tls "--depth 16 --tls-ca $files/ca.crt" 4
-enter_server warm-up redis "--depth 16" 4
+enter_server warm-up tls "--depth 16 --tls-ca $files/ca.crt"
+enter_server warm-up redis "--depth 16"
 take_turns
 for load in ${BENCH_LOADS:-set.50x1 get.50x1 set.50x16 get.50x16}; do
     shape=${load#*.}
