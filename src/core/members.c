@@ -20,12 +20,10 @@ struct fl__peer *fl__peer_slot(struct fl_raft *raft, fl_id id)
     if (peer)
         return peer;
     /* The slot answers one stranger at a time; another one takes its place, and the first asks again. */
-    struct fl__peer *stranger = &raft->peers[raft->config.members_max];
-    if (!stranger->present || stranger->id != id) {
-        struct fl__flight *flights = stranger->flights;
-        *stranger = (struct fl__peer){
-            .id = id, .slot = raft->config.members_max, .present = true, .is_up = true, .flights = flights};
-    }
+    struct fl__peer *stranger = raft->peers - 1;
+    if (!stranger->present || stranger->id != id)
+        *stranger =
+            (struct fl__peer){.id = id, .slot = raft->config.members_max, .present = true, .is_up = true};
     return stranger;
 }
 
@@ -65,6 +63,8 @@ static void add_peer(struct fl_raft *raft, fl_id id)
 {
     uint32_t slot = raft->peer_count++;
     struct fl__peer *peer = &raft->peers[slot];
+    if (slot == raft->ring_count)
+        peer->flights = raft->flights + (size_t)raft->ring_count++ * raft->config.window_messages;
     struct fl__flight *flights = peer->flights;
     *peer = (struct fl__peer){.id = id, .slot = slot, .present = true, .is_up = true, .flights = flights};
     if (raft->role == FL_LEADER)

@@ -100,13 +100,13 @@ static bool take_send(struct fl_raft *raft, struct fl_work *work)
 {
     if (!fl__persist_is_term_durable(raft))
         return false;
-    for (uint32_t k = 0; k < 64 && raft->send_mask >> k; k++) {
-        struct fl__peer *peer = &raft->peers[k];
+    for (uint32_t k = 0; k <= raft->peer_count && raft->send_mask >> k; k++) {
+        struct fl__peer *peer = k < raft->peer_count ? &raft->peers[k] : raft->peers - 1;
         if (!peer->todo)
             continue;
         bool taken = take_message(raft, peer, &work->send);
         if (!peer->todo)
-            raft->send_mask &= ~((uint64_t)1 << k);
+            raft->send_mask &= ~((uint64_t)1 << peer->slot);
         if (taken) {
             work->type = FL_WORK_SEND;
             return true;

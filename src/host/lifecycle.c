@@ -9,6 +9,7 @@
 #include "host/common/directory.h"
 #include "host/common/options.h"
 #include "host/common/request_queue.h"
+#include "host/common/sparse.h"
 #include "host/common/thread_check.h"
 #include "host/driver.h"
 #include "host/look.h"
@@ -285,7 +286,7 @@ static void copy_text(char *out, size_t size, const char *text)
 static struct fl_node *create(struct fl_io *io, const struct fl_node_options *options,
                               const struct fl_machine *machine)
 {
-    struct fl_node *node = malloc(sizeof *node);
+    struct fl_node *node = fl__sparse_allocate(sizeof *node);
     struct fl__lifecycle *lifecycle = node ? calloc(1, sizeof *lifecycle) : NULL; /* Closing needs it. */
     if (!lifecycle) {
         free(node);
@@ -343,9 +344,8 @@ static const struct {
 static int allocate(struct fl_node *node)
 {
     node->cache = fl__cache_create(node->options.cache_size);
-    /* These are not zeroed, so that only their used parts take physical memory. */
-    node->transport.slots = malloc((size_t)FL__SLOTS_MAX * sizeof *node->transport.slots);
-    node->replicas = malloc((size_t)FL__SLOTS_MAX * sizeof *node->replicas);
+    node->transport.slots = fl__sparse_allocate((size_t)FL__SLOTS_MAX * sizeof *node->transport.slots);
+    node->replicas = fl__sparse_allocate((size_t)FL__SLOTS_MAX * sizeof *node->replicas);
     if (!node->scratch)
         node->scratch = node->lifecycle->own_scratch = malloc(sizeof *node->scratch);
     bool complete =

@@ -22,6 +22,7 @@
 
 #include "host/common/application.h"
 #include "host/common/options.h"
+#include "host/common/sparse.h"
 #include "host/common/thread_check.h"
 #include "host/members/discovery_rules.h"
 #include "host/members/rivals.h"
@@ -175,7 +176,7 @@ enum fl__refusal fl__founding_check(struct fl_node *node, const struct fl__hello
 static void *allocate(void *context, size_t size)
 {
     (void)context;
-    return malloc(size);
+    return fl__sparse_allocate(size);
 }
 
 static void release(void *context, void *memory)

@@ -305,7 +305,7 @@ void fl__channel_abort_bulk(struct fl__channel *channel)
 static struct fl__piece *add_piece(struct fl__bulk *bulk)
 {
     if (bulk->piece_count == bulk->piece_capacity) {
-        uint32_t capacity = bulk->piece_capacity ? bulk->piece_capacity * 2 : 16;
+        uint32_t capacity = bulk->piece_capacity ? bulk->piece_capacity * 2 : 4;
         struct fl__piece *pieces = realloc(bulk->pieces, capacity * sizeof *pieces);
         if (!pieces)
             return NULL;

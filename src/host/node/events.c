@@ -45,16 +45,7 @@ struct fl__teller {
     bool is_founded, is_ready, is_catching_up, is_log_full;
 };
 
-/* A leader's uninterrupted stream of entries to a member. It is a repair until the member has caught up. */
-struct stream {
-    uint64_t offset; /* nextIndex minus the entries sent. It changes only when nextIndex jumps. */
-    fl_index after;  /* The stream began after this entry. */
-    fl_index goal;   /* The commit index at `goal_at`; 0: the member has caught up. */
-    fl_time_us began_at, goal_at;
-};
-
 struct fl__node_events {
-    struct stream streams[FL__SLOTS_MAX];
     struct fl__noticed noticed;
     struct fl__teller teller;
     uint64_t leader_changes;
@@ -145,15 +136,15 @@ static void tell_lost_election(struct fl_node *node, fl_term term)
  * caught up when it reaches a commit index within an election time-out, like a learner (thesis §4.2.1). */
 static void track_stream(struct fl_node *node, const struct fl__slot *slot, bool is_new)
 {
-    struct stream *stream = &node->events->streams[slot - node->transport.slots];
+    struct fl__entry_stream *stream = &slot->replica->stream;
     struct fl_peer_status peer;
     if (!fl__node_peer(node, slot->member.id, &peer))
         return;
     const uint64_t offset = peer.next - peer.entries_sent;
     const fl_index commit = node->status.commit;
     if (is_new || offset != stream->offset) {
-        *stream =
-            (struct stream){offset, peer.next - 1, peer.next <= commit ? commit : 0, node->now, node->now};
+        *stream = (struct fl__entry_stream){offset, peer.next - 1, peer.next <= commit ? commit : 0,
+                                            node->now, node->now};
     } else if (stream->goal != 0 && peer.match >= stream->goal) {
         const bool is_late = node->now - stream->goal_at > node->options.election_timeout_us;
         stream->goal = is_late && peer.match < commit ? commit : 0;
@@ -165,7 +156,7 @@ struct fl__repair_progress fl__events_repair(const struct fl_node *node, const s
 {
     for (uint32_t k = 0; node->status.role == FL_LEADER && k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
-        const struct stream *stream = &node->events->streams[k];
+        const struct fl__entry_stream *stream = &slot->replica->stream;
         if (slot->is_up && slot->member.id == peer->member.id && stream->goal != 0 &&
             peer->next > stream->after + 1)
             return (struct fl__repair_progress){
@@ -471,7 +462,7 @@ static void tell_loss(struct fl_node *node, const struct fl_note *note)
 static bool tell_return(struct fl_node *node, const struct fl_node_event *event, fl_id to)
 {
     const struct fl__slot *slot = fl__transport_slot(&node->transport, to);
-    const char *zone = node->roster.placement.preference.zone;
+    const char *zone = fl__roster_placement(&node->roster)->preference.zone;
     if (!slot || slot->replica->return_attempt == 0)
         return false;
     struct fl_node_event numbered = *event;
@@ -594,8 +585,9 @@ static void list_members(const struct fl__roster *roster, char *out, size_t size
     for (uint32_t k = 0; k < roster->count && used < size; k++) {
         const enum fl_member_kind kind = roster->goes[k] ? FL_LEAVING : roster->kinds[k];
         const char *part = kind == FL_VOTER ? "" : parts[kind];
-        const char *name = roster->members[k].name, *zone = roster->placement.members[k].zone;
-        const bool is_preferred = fl__preference_matches(&roster->placement.preference, name, zone);
+        const char *name = roster->members[k].name, *zone = fl__roster_placement(roster)->members[k].zone;
+        const bool is_preferred =
+            fl__preference_matches(&fl__roster_placement(roster)->preference, name, zone);
         used +=
             (size_t)snprintf(out + used, size - used, "%s%s%s%s%s%s", k == 0 ? "" : ", ", name,
                              zone[0] != '\0' ? " in " : "", zone, is_preferred ? " (preferred)" : "", part);
@@ -605,7 +597,8 @@ static void list_members(const struct fl__roster *roster, char *out, size_t size
 /* The newest configuration only counts a transfer to a preferred member, which has an event of its own. */
 static bool only_counts_attempts(const struct fl_node *node, fl_index told)
 {
-    const struct fl__placement_record *now = &node->roster.placement, *before = &node->previous.placement;
+    const struct fl__placement_record *now = fl__roster_placement(&node->roster),
+                                      *before = fl__roster_placement(&node->previous);
     bool counts = false;
     if (node->previous.index != told || node->previous.count != node->roster.count ||
         memcmp(&now->preference, &before->preference, sizeof now->preference) != 0)

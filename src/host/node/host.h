@@ -20,6 +20,7 @@
 #include "host/common/observer.h"
 #include "host/common/release_state.h"
 #include "host/common/report.h"
+#include "host/common/sparse.h"
 #include "host/net/peer.h"
 #include "host/net/transport.h"
 #include "host/node/applier.h"
@@ -172,9 +173,10 @@ struct fl_node {
     uint64_t random; /* The generator of the entries' seeds. */
     struct fl__vote_state found_vote;
     struct fl__wal_recovered found; /* What the start found in the log; valid until the core exists. */
-    /* Nothing may follow these three, of which lifecycle.c zeroes only the beginnings. */
+    /* Nothing may follow these three, of which lifecycle.c zeroes only the beginnings. The used part of a
+     * roster with three members fits into one page. */
     struct fl__identity identity;
-    struct fl__roster roster, previous;
+    _Alignas(FL__SPARSE_PAGE_SIZE) struct fl__roster roster, previous;
 };
 
 /* Begins an event: sets node->now, and tells the core what it has missed while the node slept. */

@@ -18,6 +18,7 @@
 #include <string.h>
 
 #define PREFIX "vote-lease-"
+#define FILE_NAME_MAX 64
 #define OLD_MAX 8 /* Files that one process deletes. */
 
 struct fl__lease_record {
@@ -26,12 +27,17 @@ struct fl__lease_record {
     uint32_t old_count;
     struct fl_io_op deletion;
     bool is_deleting;
-    char path[FL__PATH_MAX];
+    char path[]; /* Of path_size() bytes. */
 };
+
+static size_t path_size(const struct fl_node *node)
+{
+    return strlen(node->directory) + FILE_NAME_MAX;
+}
 
 int fl__lease_record_create(struct fl_node *node)
 {
-    node->lease_record = calloc(1, sizeof *node->lease_record);
+    node->lease_record = calloc(1, sizeof *node->lease_record + path_size(node));
     return node->lease_record ? FL_OK : FL_ENOMEM;
 }
 
@@ -55,7 +61,7 @@ static fl_time_us parse_name(const char *name)
 static const char *make_path(struct fl_node *node, fl_time_us length_us)
 {
     struct fl__lease_record *record = node->lease_record;
-    (void)snprintf(record->path, sizeof record->path, "%s/" PREFIX "%" PRIu64, node->directory, length_us);
+    (void)snprintf(record->path, path_size(node), "%s/" PREFIX "%" PRIu64, node->directory, length_us);
     return record->path;
 }
 

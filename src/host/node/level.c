@@ -161,7 +161,7 @@ static fl_time_us due_at(const struct fl_node *node, const struct outlook *ahead
 struct fl__roster *fl__level_copy_roster(struct fl_node *node)
 {
     struct fl__roster *next = &node->scratch->decoded[1];
-    *next = node->roster;
+    fl__roster_copy(next, &node->roster);
     return next;
 }
 

@@ -68,6 +68,25 @@ struct fl__log_match {
     fl_time_us sent_at;
 };
 
+/* A leader's uninterrupted stream of entries to a member. It is a repair until the member has caught up. */
+struct fl__entry_stream {
+    uint64_t offset; /* nextIndex minus the entries sent. It changes only when nextIndex jumps. */
+    fl_index after;  /* The stream began after this entry. */
+    fl_index goal;   /* The commit index at `goal_at`; 0: the member has caught up. */
+    fl_time_us began_at, goal_at;
+};
+
+/* The part of the log that is kept for a member that receives a snapshot. */
+struct fl__log_hold {
+    fl_index index;  /* The member needs the entries after this one; 0: it is not catching up. */
+    fl_index target; /* The log's last entry at round_at. */
+    fl_time_us progress_at, round_at;
+    bool is_announced, has_failed;
+    fl_index highest; /* The newest snapshot that the member has begun to receive. */
+    uint32_t repeats; /* Transfers that have begun since, with no newer snapshot. */
+    uint64_t written; /* fl__wal_written() when the transfer of `highest` began. */
+};
+
 struct fl__replica {
     struct fl__log_match match; /* log_matching.c */
 
@@ -101,6 +120,7 @@ struct fl__replica {
     fl_index hurry; /* On a leader: the last entry for which a client of that member waits. */
 
     /* retention.c */
+    struct fl__log_hold hold;
     fl_index last_at_loss; /* This log's last entry when the connection was last lost; 0: it never was. */
     bool repeats_transfer; /* It has failed twice to get one snapshot, so its requests are no progress. */
 
@@ -122,6 +142,7 @@ struct fl__replica {
     enum fl_message_type ignored;            /* The type of its last request that was ignored; 0: none. */
     fl_time_us ignored_at;
     uint64_t conflicts_total;
+    struct fl__entry_stream stream;
 
     /* members/change.c */
     struct fl__catch_up_round round;

@@ -106,7 +106,7 @@ int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out)
         fl__buffer_text(out, member->address);
         fl__buffer_text(out, member->client);
     }
-    const bool has_placement = !fl__placement_record_is_empty(&roster->placement, roster->count);
+    const bool has_placement = !fl__placement_record_is_empty(fl__roster_placement(roster), roster->count);
     if (roster->skip_count > 0 || has_placement)
         fl__buffer_number(out, roster->skip_count, 2);
     for (uint32_t k = 0; k < roster->skip_count; k++) {
@@ -289,12 +289,22 @@ struct fl_members fl__roster_members(const struct fl__roster *roster, struct fl_
 void fl__roster_clear(struct fl__roster *roster)
 {
     memset(roster, 0, offsetof(struct fl__roster, members));
+    roster->omits_placement = true;
+}
+
+const struct fl__placement_record *fl__roster_placement(const struct fl__roster *roster)
+{
+    static const struct fl__placement_record empty;
+    return roster->omits_placement ? &empty : &roster->placement;
 }
 
 void fl__roster_copy(struct fl__roster *to, const struct fl__roster *from)
 {
     memmove(to, from, offsetof(struct fl__roster, members) + from->count * sizeof *from->members);
     memmove(to->skips, from->skips, from->skip_count * sizeof *from->skips);
+    to->omits_placement = fl__placement_record_is_empty(fl__roster_placement(from), from->count);
+    if (!to->omits_placement)
+        to->placement = from->placement;
 }
 
 uint32_t fl__roster_place(const struct fl__roster *roster, fl_id id)
@@ -406,7 +416,7 @@ void fl__roster_drop(struct fl__roster *roster, uint32_t place)
         roster->wants_vote[k - 1] = roster->wants_vote[k];
         roster->goes[k - 1] = roster->goes[k];
         roster->replaces[k - 1] = roster->replaces[k];
-        roster->placement.members[k - 1] = roster->placement.members[k];
+        roster->placement.members[k - 1] = fl__roster_placement(roster)->members[k];
     }
     roster->count--;
     roster->placement.members[roster->count] = (struct fl__member_record){.attempts = 0};

@@ -43,15 +43,17 @@ struct fl__roster {
     bool goes[FL_MEMBERS_MAX];
     /* The listed member that this one replaces, and that leaves when this one has caught up; 0: none. */
     fl_id replaces[FL_MEMBERS_MAX];
-    struct fl__placement_record placement; /* A restore or a recovery drops it, with the members. */
-    /* The two large lists are last. Their unused places may be uninitialized. */
+    bool omits_placement; /* The record is empty, and may be uninitialized: see fl__roster_placement(). */
+    /* The large parts are last. The unused places of the lists may be uninitialized. */
     struct fl_node_member members[FL_MEMBERS_MAX];
-    struct fl__skip skips[FL__SKIPS_MAX]; /* In the order in which they were decided. */
+    struct fl__placement_record placement; /* A restore or a recovery drops it, with the members. */
+    struct fl__skip skips[FL__SKIPS_MAX];  /* In the order in which they were decided. */
 };
 
 /* These two write only the used parts, so that the rest takes no physical memory. */
 void fl__roster_clear(struct fl__roster *roster);
 void fl__roster_copy(struct fl__roster *to, const struct fl__roster *from);
+const struct fl__placement_record *fl__roster_placement(const struct fl__roster *roster); /* For reading. */
 
 FL_MUST_USE int fl__roster_encode(const struct fl__roster *roster, struct fl__buffer *out);
 FL_MUST_USE int fl__roster_decode(const void *data, size_t size, fl_index index, struct fl__roster *out);

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define PREFIX "vote-never-%016" PRIx64 "-"
+#define FILE_NAME_MAX 96
 #define ID_DIGITS 32
 
 enum step { STEP_NONE, STEP_CREATE, STEP_SYNC, STEP_CLOSE, STEP_SYNC_DIRECTORY };
@@ -22,13 +23,18 @@ struct fl__successor_record {
     enum step step; /* The operation in flight. */
     struct fl_io_op op;
     struct fl_io_file *file;
-    int error; /* The first one. */
-    char path[FL__PATH_MAX];
+    int error;   /* The first one. */
+    char path[]; /* Of path_size() bytes. */
 };
+
+static size_t path_size(const struct fl_node *node)
+{
+    return strlen(node->directory) + FILE_NAME_MAX;
+}
 
 int fl__successor_record_create(struct fl_node *node)
 {
-    node->successor_record = calloc(1, sizeof *node->successor_record);
+    node->successor_record = calloc(1, sizeof *node->successor_record + path_size(node));
     return node->successor_record ? FL_OK : FL_ENOMEM;
 }
 
@@ -42,7 +48,7 @@ static const char *make_path(struct fl_node *node, const uint8_t cluster_id[16])
     struct fl__successor_record *record = node->successor_record;
     char id[ID_DIGITS + 1];
     fl__cluster_id_text(cluster_id, id);
-    (void)snprintf(record->path, sizeof record->path, "%s/" PREFIX "%s", node->directory,
+    (void)snprintf(record->path, path_size(node), "%s/" PREFIX "%s", node->directory,
                    node->identity.incarnation, id);
     return record->path;
 }

@@ -83,7 +83,7 @@ int fl_node_zone(struct fl_node *node, const char *zone)
 static const char *zone_of(const struct fl_node *node, uint32_t place)
 {
     const fl_id id = node->roster.members[place].id;
-    const char *recorded = node->roster.placement.members[place].zone;
+    const char *recorded = fl__roster_placement(&node->roster)->members[place].zone;
     if (id == node->identity.incarnation)
         return node->transport.state.zone;
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
@@ -97,14 +97,23 @@ static const char *zone_of(const struct fl_node *node, uint32_t place)
 static bool are_zones_recorded(const struct fl_node *node)
 {
     for (uint32_t k = 0; k < node->roster.count; k++)
-        if (strcmp(zone_of(node, k), node->roster.placement.members[k].zone) != 0)
+        if (strcmp(zone_of(node, k), fl__roster_placement(&node->roster)->members[k].zone) != 0)
             return false;
     return true;
 }
 
-static struct fl__roster *copy_roster_with_zones(struct fl_node *node)
+/* A copy whose placement may be changed. */
+static struct fl__roster *copy_roster(struct fl_node *node)
 {
     struct fl__roster *next = fl__level_copy_roster(node);
+    next->placement = *fl__roster_placement(&node->roster);
+    next->omits_placement = false;
+    return next;
+}
+
+static struct fl__roster *copy_roster_with_zones(struct fl_node *node)
+{
+    struct fl__roster *next = copy_roster(node);
     for (uint32_t k = 0; k < next->count; k++)
         (void)snprintf(next->placement.members[k].zone, FL_NAME_MAX, "%s", zone_of(node, k));
     return next;
@@ -211,8 +220,8 @@ int fl_node_prefer(struct fl_node *node, const struct fl_preference *preference,
 static bool is_preferred(const struct fl__roster *roster, uint32_t place)
 {
     return place < roster->count &&
-           fl__preference_matches(&roster->placement.preference, roster->members[place].name,
-                                  roster->placement.members[place].zone);
+           fl__preference_matches(&fl__roster_placement(roster)->preference, roster->members[place].name,
+                                  fl__roster_placement(roster)->members[place].zone);
 }
 
 /* A new member that is down does not count: it may never come. */
@@ -250,7 +259,7 @@ static void take_view(struct fl_node *node, struct fl__return_view *view)
             continue;
         if (id == node->identity.incarnation) {
             view->is_preferred = true;
-            view->attempts = roster->placement.members[k].attempts;
+            view->attempts = fl__roster_placement(roster)->members[k].attempts;
             continue;
         }
         view->candidates[view->candidate_count++] =
@@ -258,13 +267,13 @@ static void take_view(struct fl_node *node, struct fl__return_view *view)
                                    .obstacle = fl__fitness_of_member(node, k),
                                    .connection = slot && slot->channel ? slot->channel->number : 0,
                                    .match = fl__node_peer(node, id, &peer) ? peer.match : 0,
-                                   .attempts = roster->placement.members[k].attempts};
+                                   .attempts = fl__roster_placement(roster)->members[k].attempts};
     }
 }
 
 static void record_attempts(struct fl_node *node, fl_id id, uint32_t attempts)
 {
-    struct fl__roster *next = fl__level_copy_roster(node);
+    struct fl__roster *next = copy_roster(node);
     next->placement.members[fl__roster_place(next, id)].attempts = (uint8_t)attempts;
     (void)append(node, next);
 }
@@ -347,7 +356,7 @@ void fl_node_placement(const struct fl_node *node, struct fl_placement *out)
     const bool leads =
         !node->is_failed && node->status.role == FL_LEADER && policy->term == node->status.term;
     fl__thread_check(node->io, __func__);
-    *out = (struct fl_placement){.preference = roster->placement.preference,
+    *out = (struct fl_placement){.preference = fl__roster_placement(roster)->preference,
                                  .is_held = leads && node->placement->is_held};
     memcpy(out->zone, node->transport.state.zone, sizeof out->zone);
     for (uint32_t k = 0; k < roster->count; k++) {
@@ -356,7 +365,7 @@ void fl_node_placement(const struct fl_node *node, struct fl_placement *out)
             leads ? fl__return_watch(policy, roster->members[k].id) : NULL;
         (void)snprintf(member->zone, sizeof member->zone, "%s", zone_of(node, k));
         member->is_preferred = is_preferred(roster, k);
-        member->attempts = roster->placement.members[k].attempts;
+        member->attempts = fl__roster_placement(roster)->members[k].attempts;
         member->obstacle = watch ? watch->obstacle : FL_OBSTACLE_UNKNOWN;
         member->wait_us = watch ? watch->wait_us : 0;
     }

@@ -68,8 +68,8 @@ struct fl__commands {
     struct fl__entry **incoming;
     uint32_t incoming_first, incoming_count, incoming_capacity;
     uint64_t incoming_size;
-    fl_term incoming_term; /* They are for the leader of this term alone. */
-    struct fl__forward_dedup dedup;
+    fl_term incoming_term;           /* They are for the leader of this term alone. */
+    struct fl__forward_dedup *dedup; /* NULL until the first one arrives. */
 
     struct batch batch;
     bool has_more;        /* The last batch left something for another turn of the loop. */
@@ -117,6 +117,7 @@ void fl__forward_destroy(struct fl_node *node)
         return;
     drop_incoming(commands);
     free(commands->incoming);
+    free(commands->dedup);
     free(commands);
     node->commands = NULL;
 }
@@ -336,7 +337,7 @@ static void refuse(struct fl_node *node, fl_id origin, uint64_t boot, uint64_t s
                                                 .first = sequence,
                                                 .last = sequence,
                                                 .error = error};
-    fl__forward_dedup_note_refusal(&node->commands->dedup, &refused, origin);
+    fl__forward_dedup_note_refusal(node->commands->dedup, &refused, origin);
     if (control)
         fl__frame_put_forward_refused(control, &refused);
     node->refused_count++;
@@ -396,6 +397,10 @@ int fl__forward_take(struct fl_node *node, struct fl__slot *slot, const struct f
     /* Another term's leader must not take them; whoever sent them learns from the log that nobody did. */
     if (!node->raft || node->status.role != FL_LEADER || forward.term != node->status.term)
         return FL_OK;
+    if (!commands->dedup)
+        commands->dedup = calloc(1, sizeof *commands->dedup);
+    if (!commands->dedup)
+        return FL_ENOMEM; /* The connection ends, and the member sends its commands again. */
     if (commands->incoming_term != forward.term) {
         drop_incoming(commands);
         commands->incoming_term = forward.term;
@@ -406,9 +411,9 @@ int fl__forward_take(struct fl_node *node, struct fl__slot *slot, const struct f
         uint32_t size;
         if (fl__frame_get_command(&forward, &sequence, &data, &size) != FL_OK)
             return FL_EMESSAGE;
-        const int result = fl__forward_dedup_take(&commands->dedup, node, slot, sequence)
+        const int result = fl__forward_dedup_take(commands->dedup, node, slot, sequence)
                                ? accept_command(node, slot, sequence, data, size)
-                               : fl__forward_dedup_find_refusal(&commands->dedup, slot, sequence);
+                               : fl__forward_dedup_find_refusal(commands->dedup, slot, sequence);
         if (result != FL_OK)
             refuse(node, slot->member.id, slot->boot, sequence, result);
     }

@@ -38,12 +38,6 @@ struct fl__inspections {
     struct inspection list[INSPECTIONS_MAX];
 };
 
-int fl__inspect_create(struct fl_node *node)
-{
-    node->snapshot_tasks->inspections = calloc(1, sizeof *node->snapshot_tasks->inspections);
-    return node->snapshot_tasks->inspections ? FL_OK : FL_ENOMEM;
-}
-
 static void on_step(struct fl_io_op *op);
 
 static struct fl_io_op *begin_step(struct inspection *inspection, enum step step)
@@ -214,6 +208,10 @@ int fl__inspect_begin(struct fl_node *node, fl_index index, uint64_t first, uint
     const struct fl__snapshot_id *id = kept[0].index == index ? &kept[0] : &kept[1];
     if (index == 0 || id->index != index)
         return FL_ENOENT;
+    if (!node->snapshot_tasks->inspections)
+        node->snapshot_tasks->inspections = calloc(1, sizeof *node->snapshot_tasks->inspections);
+    if (!node->snapshot_tasks->inspections)
+        return FL_ENOMEM;
     while (place < INSPECTIONS_MAX && node->snapshot_tasks->inspections->list[place].step != FREE)
         place++;
     if (place == INSPECTIONS_MAX)
@@ -244,7 +242,7 @@ int fl_node_inspect(struct fl_node *node, fl_index index, uint64_t first, uint64
 
 void fl__inspect_end(struct fl_node *node)
 {
-    for (uint32_t k = 0; k < INSPECTIONS_MAX; k++) {
+    for (uint32_t k = 0; node->snapshot_tasks->inspections && k < INSPECTIONS_MAX; k++) {
         struct inspection *inspection = &node->snapshot_tasks->inspections->list[k];
         if (inspection->step != FREE) /* The operation in flight closes the file when it ends. */
             answer(inspection, FL_ESTOPPED);
@@ -253,7 +251,7 @@ void fl__inspect_end(struct fl_node *node)
 
 bool fl__inspect_is_busy(const struct fl_node *node)
 {
-    for (uint32_t k = 0; k < INSPECTIONS_MAX; k++)
+    for (uint32_t k = 0; node->snapshot_tasks->inspections && k < INSPECTIONS_MAX; k++)
         if (node->snapshot_tasks->inspections->list[k].step != FREE)
             return true;
     return false;

@@ -10,7 +10,6 @@
 struct fl_node;
 struct fl_snapshot_view;
 
-FL_MUST_USE int fl__inspect_create(struct fl_node *node);
 /* As fl_node_inspect(), but also for a file that is only a head. */
 FL_MUST_USE int fl__inspect_begin(struct fl_node *node, fl_index index, uint64_t first, uint64_t count,
                                   bool (*show)(void *context, const struct fl_snapshot_view *view),

@@ -34,19 +34,7 @@
 #define BLIND_SEGMENTS 16 /* If the free space is unknown, the log grows by so many files and a snapshot. */
 #define REPEATS_MAX 3
 
-/* For one member, in the order of the transport's slots. */
-struct hold {
-    fl_index index;  /* The member needs the entries after this one; 0: it is not catching up. */
-    fl_index target; /* The log's last entry at round_at. */
-    fl_time_us progress_at, round_at;
-    bool is_announced, has_failed;
-    fl_index highest; /* The newest snapshot that the member has begun to receive. */
-    uint32_t repeats; /* Transfers that have begun since, with no newer snapshot. */
-    uint64_t written; /* fl__wal_written() when the transfer of `highest` began. */
-};
-
 struct fl__retention {
-    struct hold holds[FL__SLOTS_MAX];
     fl_index retained; /* For transfers; 0: none needs the log. */
     fl_index told;     /* For all members, as the log was told. */
     bool must_cut;
@@ -63,14 +51,14 @@ void fl__retention_destroy(struct fl_node *node)
     free(node->snapshot_tasks->retention);
 }
 
-static void begin_round(const struct fl_node *node, struct hold *hold)
+static void begin_round(const struct fl_node *node, struct fl__log_hold *hold)
 {
     hold->target = node->status.last;
     hold->round_at = node->now;
 }
 
 /* The member has caught up when a round of replication takes less than an election time-out. */
-static void follow_match(struct fl_node *node, const struct fl__slot *slot, struct hold *hold)
+static void follow_match(struct fl_node *node, const struct fl__slot *slot, struct fl__log_hold *hold)
 {
     struct fl_peer_status peer;
     if (node->status.role != FL_LEADER || !fl__node_peer(node, slot->member.id, &peer) ||
@@ -84,7 +72,7 @@ static void follow_match(struct fl_node *node, const struct fl__slot *slot, stru
         return;
     if (node->now - hold->round_at < node->options.election_timeout_us &&
         peer.match >= fl__snapshot_files_newest(node).index)
-        *hold = (struct hold){0};
+        *hold = (struct fl__log_hold){0};
     else
         begin_round(node, hold);
 }
@@ -97,7 +85,7 @@ static bool lacks_snapshot(const struct fl_node *node, const struct fl__slot *sl
 
 /* The snapshot that the member is receiving. 0: none, or its transfer keeps failing. A broken connection
  * does not count as a failure, but a restart does. */
-static fl_index find_transfer(struct fl_node *node, const struct fl__slot *slot, struct hold *hold)
+static fl_index find_transfer(struct fl_node *node, const struct fl__slot *slot, struct fl__log_hold *hold)
 {
     fl_index index = 0;
     if (slot->is_up && slot->state.takes_part) {
@@ -119,12 +107,12 @@ static fl_index find_transfer(struct fl_node *node, const struct fl__slot *slot,
 }
 
 /* After failures, a stretched wait would last until the next attempt, and so would never end. */
-static fl_time_us find_deadline(const struct fl_node *node, const struct hold *hold)
+static fl_time_us find_deadline(const struct fl_node *node, const struct fl__log_hold *hold)
 {
     return hold->progress_at + (hold->has_failed ? SILENCE_US : fl__sync_time_stretch(node, SILENCE_US));
 }
 
-static void update_hold(struct fl_node *node, const struct fl__slot *slot, struct hold *hold)
+static void update_hold(struct fl_node *node, const struct fl__slot *slot, struct fl__log_hold *hold)
 {
     const fl_index transferred = find_transfer(node, slot, hold);
     if (transferred != 0) {
@@ -154,7 +142,7 @@ static bool has_disk_room(const struct fl_node *node, uint64_t disk_free, uint64
     return disk_free >= grown + SPARE_SNAPSHOTS * snapshot_size + SPARE_SEGMENTS * segment_size;
 }
 
-static bool check_room(struct fl_node *node, const struct hold *hold)
+static bool check_room(struct fl_node *node, const struct fl__log_hold *hold)
 {
     const uint64_t used = fl__wal_used(node->wal), written = fl__wal_written(node->wal) - hold->written;
     const uint64_t grown = written < used ? written : used, disk_free = fl__free_space_poll(node);
@@ -265,7 +253,7 @@ fl_time_us fl__retention_look(struct fl_node *node)
     fl_time_us at = UINT64_MAX;
     fl_index lowest = 0;
     for (uint32_t k = 0; node->raft && k < node->transport.slot_count; k++) {
-        struct hold *hold = &retention->holds[k];
+        struct fl__log_hold *hold = &node->replicas[k].hold;
         update_hold(node, &node->transport.slots[k], hold);
         if (hold->index == 0 || hold->index < fl__wal_compacted(node->wal) || !check_room(node, hold))
             continue;

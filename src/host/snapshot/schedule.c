@@ -344,8 +344,6 @@ int fl__snapshot_schedule_create(struct fl_node *node)
     if (result == FL_OK)
         result = fl__snapshot_receive_create(node);
     if (result == FL_OK)
-        result = fl__inspect_create(node);
-    if (result == FL_OK)
         result = fl__repair_create(node);
     if (result == FL_OK)
         result = fl__scrub_create(node);
@@ -390,8 +388,8 @@ void fl__snapshot_schedule_end(struct fl_node *node)
 bool fl__snapshot_schedule_is_busy(const struct fl_node *node)
 {
     const struct fl__snapshot_tasks *tasks = node->snapshot_tasks;
-    bool exists = tasks && tasks->saver && tasks->loading && tasks->receiver && tasks->senders &&
-                  tasks->inspections && tasks->scrubber;
+    bool exists =
+        tasks && tasks->saver && tasks->loading && tasks->receiver && tasks->senders && tasks->scrubber;
     return node->snapshots.is_sweeping || node->snapshots.is_noting ||
            (exists &&
             (tasks->free_space.is_busy || fl__save_is_busy(node) || fl__load_is_busy(node) ||

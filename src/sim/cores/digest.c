@@ -177,8 +177,8 @@ static uint64_t digest_core(const struct names *names, const struct fl_raft *raf
     uint64_t peers = 0;
     for (uint32_t k = 0; k < raft->peer_count; k++)
         peers += fl__mix64(digest_peer(names, raft, &raft->peers[k]));
-    if (raft->peers[raft->config.members_max].todo) /* Somebody who is no member waits for an answer. */
-        peers += fl__mix64(digest_peer(names, raft, &raft->peers[raft->config.members_max]) ^ 1);
+    if (raft->peers[-1].todo) /* Somebody who is no member waits for an answer. */
+        peers += fl__mix64(digest_peer(names, raft, &raft->peers[-1]) ^ 1);
     sum =
         fold(fold(sum, raft->is_invited), raft->is_transferring ? name_of(names, raft->transfer_to) + 1 : 0);
     return fold(sum, peers);
