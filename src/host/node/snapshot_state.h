@@ -48,6 +48,8 @@ struct fl__early {
     fl_time_us changed_at;          /* When the state first changed after the last marker; 0: it has not. */
     fl_time_us marked_at, pause_us; /* The last marker, and the least time from it to a comparison. */
     fl_time_us save_us;             /* How long the last save took; 0: this process has not saved. */
+    fl_time_us earlier_save_us;     /* The same for the save before it. */
+    fl_time_us saved_at;            /* When the last save ended. */
     fl_time_us apply_us;            /* Spent on applying since the last snapshot. */
     fl_index appended;              /* The last marker of early.h that this node has appended. */
     fl_time_us grants_at;           /* As a leader: when it may next append one that a member asks for. */

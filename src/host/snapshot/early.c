@@ -14,14 +14,19 @@
 #define COMPARISON_SHARE 100
 #define SNAPSHOT_SHARE 10
 #define SAVED_PER_US 20 /* Bytes. */
+#define EXPIRY_US ((fl_time_us)300000000)
 
-/* Until it has saved once, a process must assume that all of its log is in the state. */
+/* Until it has saved once, a process must assume that all of its log is in the state. A save that met a pause
+ * of the process would put off the next measurement for hours, so one slow save alone expires. */
 fl_time_us fl__early_estimate_save(const struct fl_node *node)
 {
-    const struct fl__snapshot_state *snapshots = &node->snapshots;
-    return snapshots->early.save_us != 0
-               ? snapshots->early.save_us
-               : (fl__snapshot_files_newest(node).size + snapshots->grown_at_start) / SAVED_PER_US;
+    const struct fl__early *early = &node->snapshots.early;
+    const fl_time_us earlier_us =
+        early->earlier_save_us != 0
+            ? early->earlier_save_us
+            : (fl__snapshot_files_newest(node).size + node->snapshots.grown_at_start) / SAVED_PER_US;
+    const bool has_expired = early->save_us > earlier_us && node->now - early->saved_at >= EXPIRY_US;
+    return early->save_us == 0 || has_expired ? earlier_us : early->save_us;
 }
 
 void fl__early_note_change(struct fl_node *node, fl_time_us apply_us, bool is_new)

@@ -3,7 +3,8 @@
  * A *comparison* is a marker at which the members save their states for the checksums alone. It finds a state
  * that has diverged or cannot be saved. It writes no file, so a faulty save() can lose nothing by it. The
  * leader appends one a second after a process's first writes, and then after pauses that double up to a
- * minute. A pause is also at least a hundred times as long as a save. An unchanged state is not compared.
+ * minute. A pause is also at least a hundred times as long as a save; after five minutes, the faster of the
+ * last two saves counts. An unchanged state is not compared.
  * A member whose results differ asks for a comparison at once: see result_mismatch.h.
  *
  * An *early snapshot* keeps replays short. It follows when applying since the last snapshot has taken ten

@@ -215,8 +215,11 @@ static void end_view(struct fl_node *node)
     struct fl__snapshot_id checksum = {.index = saver->head.index,
                                        .term = fl_raft_term_at(node->raft, saver->head.index),
                                        .size = saver->differs};
-    node->snapshots.early.save_us = fl__node_now(node) - saver->began_at + 1;
-    if (saver->is_comparison && !node->snapshots.early.owes_file)
+    struct fl__early *early = &node->snapshots.early;
+    early->saved_at = fl__node_now(node);
+    early->earlier_save_us = early->save_us;
+    early->save_us = early->saved_at - saver->began_at + 1;
+    if (saver->is_comparison && !early->owes_file)
         node->machine_report.snapshot_failed = 0;
     if (node->snapshots.functions.checksum) {
         checksum.id[0] =

@@ -1,5 +1,6 @@
 /* node_compare_test.c - members that compare their states, and what a node shows of its snapshots. */
 #include "host/node/host.h"
+#include "host/snapshot/early.h"
 #include "support/nodes.h"
 #include "support/test.h"
 
@@ -358,4 +359,34 @@ TEST(test_who_looks_while_a_node_closes_is_answered)
         nodes_must_settle(&nodes, 10 * NODES_SECOND);
     }
     nodes_end(&nodes);
+}
+
+/* The process pauses within a save, which so takes 1,000 s. Returns when it has ended. */
+static void save_slowly(struct nodes *nodes)
+{
+    const struct fl_node *node = nodes->hosts[0].node;
+    (void)nodes_propose(nodes, 0);
+    nodes_run(nodes, NODES_SECOND);
+    assert_int_equal(fl_node_snapshot(nodes->hosts[0].node), FL_OK);
+    while (!node->snapshots.is_saving)
+        nodes_run(nodes, 1);
+    fl__memory_pause(nodes->hosts[0].io, fl__world_now(nodes->world) + (fl_time_us)1000 * NODES_SECOND);
+    nodes_run(nodes, (fl_time_us)1001 * NODES_SECOND);
+}
+
+TEST(test_one_slow_save_puts_off_comparisons_for_minutes_and_two_for_longer)
+{
+    for (int saves = 1; saves <= 2; saves++) {
+        struct nodes nodes;
+        begin(&nodes, 1, 1);
+        for (int k = 0; k < saves; k++)
+            save_slowly(&nodes);
+        const fl_index last = nodes_status(&nodes, 0).last;
+        fl__early_note_change(nodes.hosts[0].node, 0, true);
+        nodes_run(&nodes, 290 * NODES_SECOND);
+        assert_int_equal(nodes_status(&nodes, 0).last, last);
+        nodes_run(&nodes, 20 * NODES_SECOND);
+        assert_int_equal(nodes_status(&nodes, 0).last, last + (saves == 1));
+        nodes_end(&nodes);
+    }
 }
