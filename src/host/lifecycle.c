@@ -650,7 +650,7 @@ int fl_node_read(struct fl_node *node, struct fl_request *request)
     request->expires = fl__node_now(node) + node->options.request_timeout_us;
     result = fl__reads_add(node, request);
     if (result == FL_OK)
-        fl__node_wake_for(node, FL__DUE_ENTRIES);
+        fl__node_wake_for(node, FL__DUE_READS);
     return result;
 }
 

@@ -3,6 +3,7 @@
  * The leader of an idle group sends SLEEP to each connected member. From then on, both ends of such a channel
  * count each answer of the other process (groups/net/connection.h) as a sign of life of the other member.
  * Every 8 seconds the leader still sends one heartbeat, which carries the clocks and runs the maintenance.
+ * A read does not end the sleep, but the leader sends heartbeats again while a confirmation is late.
  *
  *   SL1  Safety does not depend on sleep. To the core, sleep is only a late fl_raft_tick() and calls of
  *        fl_raft_hear(). Neither grants a vote, commits an entry, or confirms a read or a lease.
@@ -31,7 +32,7 @@ struct fl__sleep {
 };
 
 /* Begins, continues or ends the sleep, just before the transport flushes. `is_idle`: the node has had no
- * event lately, has applied its whole log, and has no open request. */
+ * event lately, has applied its whole log, and has no open command. */
 void fl__sleep_look(struct fl__sleep *sleep, struct fl_node *node, bool is_idle);
 /* Takes SLEEP or WAKE. FL_EMESSAGE: the node is no group, or the channel's protocol has no such frame. */
 FL_MUST_USE int fl__sleep_take(struct fl__sleep *sleep, struct fl_node *node, const struct fl__slot *slot,

@@ -97,6 +97,7 @@ enum fl__task_class {
     FL__DUE_ENTRIES = 8,      /* Commands and reads. */
     FL__DUE_MAINTENANCE = 16, /* Members, snapshots, health and all the rest. */
     FL__DUE_ALL = 31,
+    FL__DUE_READS = 32, /* No class: it makes FL__DUE_ENTRIES due, but wakes no sleeping group. */
 };
 
 /* A heartbeat touches only the first fields, which so share a page. The large ones are last. */

@@ -21,6 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LATE_PART 16 /* Of a heartbeat: a read may take so much longer than two round trips. */
+
 struct fl__reads {
     struct fl__queue fresh;
     struct fl__queue asked;     /* request->sequence is the core's ticket. */
@@ -65,6 +67,21 @@ uint64_t fl__reads_pending(const struct fl_node *node)
 {
     const struct fl__reads *reads = node->reads;
     return (uint64_t)reads->fresh.count + reads->asked.count + reads->confirmed.count + reads->waits.count;
+}
+
+fl_time_us fl__reads_late_at(const struct fl_node *node)
+{
+    const struct fl__reads *reads = node->reads;
+    const struct fl_request *oldest = reads->asked.head ? reads->asked.head : reads->fresh.head;
+    const fl_time_us heartbeat_us = node->options.heartbeat_us;
+    fl_time_us trips_us = 0;
+    if (!oldest)
+        return UINT64_MAX;
+    for (uint32_t k = 0; k < node->transport.slot_count; k++)
+        if (2 * node->replicas[k].round_trip_us > trips_us)
+            trips_us = 2 * node->replicas[k].round_trip_us;
+    return oldest->expires - node->options.request_timeout_us + heartbeat_us / LATE_PART +
+           (trips_us < heartbeat_us ? trips_us : heartbeat_us);
 }
 
 bool fl__reads_holds(const struct fl_node *node, const struct fl_request *request)

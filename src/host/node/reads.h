@@ -31,6 +31,8 @@ void fl__reads_expire(struct fl_node *node, fl_time_us now);
 fl_time_us fl__reads_deadline(const struct fl_node *node);
 void fl__reads_end(struct fl_node *node, int outcome); /* Answers all. */
 uint64_t fl__reads_pending(const struct fl_node *node);
+/* When a majority should have confirmed the oldest read; UINT64_MAX: no read waits for that. */
+fl_time_us fl__reads_late_at(const struct fl_node *node);
 bool fl__reads_holds(const struct fl_node *node, const struct fl_request *request); /* Takes linear time. */
 
 /* The state has all writes that were acknowledged before `at`. */

@@ -121,6 +121,13 @@ static bool is_heartbeat(const struct fl__slot *slot, const struct fl_message *m
            message->type == FL_MSG_LEASE || message->type == FL_MSG_LEASE_REPLY;
 }
 
+/* A read whose sender forms a majority with the leader needs no round of heartbeats. */
+static bool is_answered_at_once(const struct fl_node *node, const struct fl_message *message)
+{
+    return message->type == FL_MSG_READ && node->is_asleep && fl__roster_voters(&node->roster) <= 3 &&
+           fl__roster_is_voter(&node->roster, message->from);
+}
+
 int fl__receiver_take(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
 {
     struct fl_message message;
@@ -135,7 +142,7 @@ int fl__receiver_take(struct fl_node *node, struct fl__slot *slot, const struct 
     if (result != FL_OK)
         return result == FL_ENOMEM ? FL_OK : result; /* Without memory it is lost. */
     if (!is_heartbeat(slot, &message))
-        node->due |= FL__DUE_ENTRIES;
+        node->due |= is_answered_at_once(node, &message) ? FL__DUE_READS : FL__DUE_ENTRIES;
     if (message.type == FL_MSG_APPEND_REPLY)
         slot->replica->acknowledged = message.last;
     fl__events_message(node, &message);

@@ -2,6 +2,7 @@
 #include <fairlead/placement.h>
 
 #include "core/core.h"
+#include "groups/net/connection.h"
 #include "host/net/channel.h"
 #include "host/node/clock_sync.h"
 #include "host/node/host.h"
@@ -223,6 +224,64 @@ TEST(test_a_sleeping_group_takes_requests_at_once)
     assert_int_equal(result, FL_OK);
     assert_int_equal(set_status(member_in(set, 1)).peer_count, 2);
     set_destroy(set);
+}
+
+/* Counts the frames of all groups. Small sends hold whole frames of both layers. */
+static void count_frames(void *count, const struct fl__disk *disk, const struct fl_io_buffer *buffers,
+                         uint32_t buffer_count)
+{
+    struct fl__buffer all = {0};
+    (void)disk;
+    for (uint32_t k = 0; k < buffer_count; k++)
+        fl__buffer_put(&all, buffers[k].data, buffers[k].size);
+    for (size_t at = 0, end; at < all.size; at = end) {
+        const bool is_data = all.data[at] == FL__MUX_DATA;
+        end = at + FL__MUX_HEADER_SIZE + (fl__load32(all.data + at) >> 8);
+        assert_true(end <= all.size);
+        for (at += FL__MUX_HEADER_SIZE; is_data && at < end; at += fl__load32(all.data + at + 8))
+            ++*(uint32_t *)count;
+    }
+    fl__buffer_release(&all);
+}
+
+static void read_within(struct set_member *member, fl_time_us time_us)
+{
+    member->is_asking = true;
+    assert_int_equal(fl_node_read(member->node, &member->request), FL_OK);
+    fl__world_advance(member->process->set->world, time_us);
+    assert_true(!member->is_asking && member->outcome == FL_OK);
+}
+
+/* A leader sends two heartbeats, and gets two answers with their clocks. A follower asks only the leader. */
+TEST(test_a_read_of_a_sleeping_group_takes_few_messages)
+{
+    struct group_set *set = start(3);
+    uint32_t count;
+    set->world->settings.on_send = count_frames;
+    set->world->settings.on_send_context = &count;
+    for (uint32_t k = 0; k < 2 * 2; k++) {
+        for (count = 0; count == 0;) /* The next periodic heartbeat is then far away. */
+            fl__world_advance(set->world, STEP_US);
+        fl__world_advance(set->world, k / 2 ? 2 * TIMEOUT_US : 2 * HEARTBEAT_US);
+        count = 0;
+        read_within(member_in(set, k % 2), AT_ONCE_US);
+        fl__world_advance(set->world, 4 * TIMEOUT_US);
+        assert_int_equal(count, k % 2 ? 2 : 6);
+        assert_int_equal(count_sleepers(set), 3);
+    }
+    set_destroy(set);
+}
+
+/* The second read asks only the follower that has confirmed the first one. */
+TEST(test_a_read_of_a_sleeping_group_does_not_wait_for_a_silent_follower)
+{
+    for (uint32_t silent = 1; silent < 3; silent++) {
+        struct group_set *set = start(3);
+        read_within(member_in(set, 0), AT_ONCE_US);
+        fl__memory_pause(set->processes[silent].io, fl__world_now(set->world) + TIMEOUT_US);
+        read_within(member_in(set, 0), HEARTBEAT_US / 4);
+        set_destroy(set);
+    }
 }
 
 static void assert_stays_awake(struct group_set *set)

@@ -57,6 +57,23 @@ TEST(test_the_answers_of_a_process_extend_no_lease_and_confirm_no_read)
     set_destroy(set);
 }
 
+TEST(test_the_answers_of_a_process_confirm_no_read_of_a_sleeping_group)
+{
+    struct group_set *set = set_start_all(set_create(3), 1);
+    fl__world_advance(set->world, 3 * TIMEOUT_US);
+    struct set_member *leader = set_leader(set, 0);
+    for (uint32_t k = 0; k < 3; k++)
+        if (leader->process != &set->processes[k])
+            fl__overload_begin(set->processes[k].groups, 2 * TIMEOUT_US, 2 * TIMEOUT_US);
+    leader->is_asking = true;
+    assert_int_equal(fl_node_read(leader->node, &leader->request), FL_OK);
+    fl__world_advance(set->world, TIMEOUT_US);
+    assert_true(leader->node->is_asleep && leader->is_asking);
+    set_await(set, &leader->is_asking);
+    assert_int_equal(leader->outcome, FL_OK);
+    set_destroy(set);
+}
+
 TEST(test_each_lost_leader_takes_one_term_and_the_others_stay)
 {
     for (fl_time_us wait_us = 7500; wait_us < 2 * TIMEOUT_US; wait_us *= 4) {
