@@ -123,6 +123,7 @@ static void remove_group(struct fl__group_io *base)
     const size_t place = place_of(groups, base->id);
     memmove(&groups->table[place], &groups->table[place + 1],
             (--groups->count - place) * sizeof(struct fl__group_io *));
+    fl__streams_refuse_early(base);
     fl__disk_leave(&groups->files, base->store);
     base->release = free_group;
 }
@@ -268,6 +269,7 @@ static void on_opened(struct fl__group_io *base)
     } else if (fl__groups_of(base)->is_closing) {
         fl_node_close(base->node, on_closed_unused, opening);
     } else {
+        fl__streams_refuse_early(base);
         base->node->transport.hear_process = fl__streams_hear_process;
         end_opening(opening, base->node);
     }

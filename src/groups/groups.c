@@ -47,7 +47,7 @@ static struct fl__group_io *find_group(void *context, uint64_t id, const char *p
                 "%s dials group %" PRIu64 ", which is not open here; %s sees this member as down", peer, id,
                 peer);
     }
-    return group && group->node && group->on_accept ? group : NULL;
+    return group && (!group->node || group->on_accept) ? group : NULL;
 }
 
 static bool watches_journal(const struct fl_groups *groups)

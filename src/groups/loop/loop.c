@@ -71,6 +71,7 @@ void fl__group_init(struct fl__group_io *group, struct fl__loop *loop)
     fl__link_init(&group->in_due);
     fl__link_init(&group->in_wheel);
     fl__link_init(&group->in_tasks);
+    fl__link_init(&group->early_streams);
 }
 
 void fl__group_touch(struct fl__group_io *group)

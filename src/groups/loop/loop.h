@@ -46,6 +46,7 @@ struct fl__group_io {
     /* The node's listener; NULL: it does not listen. */
     void (*on_accept)(void *context, struct fl_io_stream *stream);
     void *accept_context;
+    struct fl__link early_streams; /* Those that peers have opened before it had a node. */
 };
 
 struct fl__loop {

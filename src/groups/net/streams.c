@@ -21,7 +21,7 @@ struct stream {
     struct fl__group_io *group;
     struct fl__connection *connection; /* NULL: it waits for one, or has lost it. */
     fl_time_us heard_at;               /* The last PONG of the connection that it has lost. */
-    struct fl__link in_list, in_senders;
+    struct fl__link in_list, in_senders, in_early;
     uint64_t handle, remote;
     struct fl_io_op *connect; /* NULL: it is accepted. */
     struct fl_io_stream_events events;
@@ -346,17 +346,41 @@ void fl__streams_open_all(struct fl__link *waiting, struct fl__connection *conne
     }
 }
 
+static bool has_room(const struct fl__group_io *group)
+{
+    uint32_t count = 0;
+    for (const struct fl__link *at = group->early_streams.next; at != &group->early_streams; at = at->next)
+        count++;
+    return count < FL_MEMBERS_MAX;
+}
+
+void fl__streams_refuse_early(struct fl__group_io *group)
+{
+    while (!fl__link_is_alone(&group->early_streams)) {
+        struct stream *stream =
+            fl__container(fl__link_take_first(&group->early_streams), struct stream, in_early);
+        put_end(stream);
+        destroy(stream);
+    }
+}
+
 static void take_open(struct fl__streams *streams, struct fl__connection *connection, uint64_t remote,
                       uint64_t id)
 {
     struct fl__group_io *group = streams->find_group(streams->context, id, connection->peer_name);
-    struct stream *stream = group ? create(streams, group, &connection->streams) : NULL;
+    struct stream *stream = group && has_room(group) ? create(streams, group, &connection->streams) : NULL;
     if (!stream) {
         fl__connection_put(connection, FL__MUX_END, remote, NULL, 0);
         return;
     }
     stream->connection = connection;
     stream->remote = remote;
+    if (!group->node) {
+        stream->is_over = true;
+        fl__link_init(&stream->in_early);
+        fl__link_append(&group->early_streams, &stream->in_early);
+        return;
+    }
     put_number(connection, FL__MUX_ACCEPT, remote, stream->handle);
     fl__group_touch(group);
     group->on_accept(group->accept_context, (struct fl_io_stream *)(void *)stream);

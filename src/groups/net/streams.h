@@ -19,7 +19,7 @@ struct fl__stream_slot;
 
 struct fl__streams {
     struct fl__endpoint endpoint; /* First. */
-    /* The group for which a peer opens a stream; NULL: it is not here. */
+    /* The group for which a peer opens a stream; NULL: it is not here. It may have no node yet. */
     struct fl__group_io *(*find_group)(void *context, uint64_t id, const char *peer);
     void *context;
     /* The stream of this connect is about to be opened. */
@@ -50,5 +50,9 @@ void fl__streams_wake_nodes(const struct fl__connection *connection);
 
 /* Sets the functions of a group's engine that take a stream. It has identify() if `below` has. */
 void fl__streams_set_functions(struct fl_io_vtable *vtable, const struct fl_io *below);
+
+/* A peer that was refused would dial again and again while thousands of groups are opened. So a dial gets no
+ * answer until the group's task has ended, and this function refuses it. An open node then dials itself. */
+void fl__streams_refuse_early(struct fl__group_io *group);
 
 #endif

@@ -104,6 +104,26 @@ static void count_visit(void *context)
     fl__driver_flush(context);
 }
 
+/* The slow disk makes the opening take many seconds. A failed dial is the only cause of `failures`. */
+TEST(test_no_dial_is_repeated_while_its_group_is_being_opened)
+{
+    struct group_set *set = start(3, 1);
+    struct set_member *member = set->processes[0].members;
+    const struct fl__slot *slot = fl__transport_named(&set->processes[1].members->node->transport, "p0");
+    set_close(member);
+    fl__memory_slow_syncs(member->process->io, 10 * TIMEOUT_US);
+    assert_int_equal(set_begin_open(member), FL_OK);
+    fl__world_advance(set->world, 2 * TIMEOUT_US);
+    const uint32_t failures = slot->failures;
+    fl__world_advance(set->world, 6 * TIMEOUT_US);
+    assert_true(!member->node && slot->failures == failures);
+    fl__memory_slow_syncs(member->process->io, 0);
+    set_await(set, &member->is_busy);
+    fl__world_advance(set->world, TIMEOUT_US / 10);
+    assert_true(slot->is_up);
+    set_destroy(set);
+}
+
 TEST(test_groups_wait_for_the_dial_of_their_process)
 {
     enum { SECONDS = 20 };
