@@ -156,17 +156,19 @@ def scale() -> None:
 
 
 def scale_restart() -> None:
-    with started(SCALE_GROUPS, LONG_TIMES_MS) as processes:
-        serve(processes[0])
-        time.sleep(SETTLE_SECONDS)
-        began = time.monotonic()
-        processes[2].kill()
-        serve(processes[0])
-        show("scale.failover", time.monotonic() - began, "s")
-        began = time.monotonic()
-        processes[2] = Process(2, SCALE_GROUPS, LONG_TIMES_MS)
-        processes[2].read("ready")
-        show("scale.restart", time.monotonic() - began, "s")
+    for build in BUILDS:
+        with started(SCALE_GROUPS, cluster=build) as processes:
+            suffix = "" if build == "groups" else "_before"
+            serve(processes[0])
+            time.sleep(SETTLE_SECONDS)
+            began = time.monotonic()
+            processes[2].kill()
+            serve(processes[0])
+            show("scale.failover" + suffix, time.monotonic() - began, "s")
+            began = time.monotonic()
+            processes[2] = Process(2, SCALE_GROUPS, cluster=build)
+            processes[2].read("ready")
+            show("scale.restart" + suffix, time.monotonic() - began, "s")
 
 
 def run_turn(processes: list[Process], in_flight: str, duration_ms: int = TURN_MS) -> list[str]:

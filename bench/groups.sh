@@ -12,7 +12,7 @@
 #                     1 MiB, at 50 MiB/s; and beside one that saves and sends a snapshot of 512 MiB. `elections` counts the leaders that it lost
 #   groups.replay     fl_groups_open() after kill -9, with writes of 3,000 groups in the journal. One round
 #   groups.scale      10,000 groups: the elections while they are idle. One round, of a quarter of an hour; it needs 4 GiB of memory and
-#                     7 GiB of disk. The part `scale_restart` has the failover and restart as above, with election time-outs of 5 s
+#                     7 GiB of disk. The part `scale_restart` has the failover and restart as above, and then those of BENCH_BEFORE
 #
 # BENCH_PARTS ("idle restart busy quiet replay scale scale_restart"), BENCH_ROUNDS (3), BENCH_SECONDS (3; twice that for busy), BENCH_LOADS ("1024 8192"):
 # in flight; BENCH_IDLE_SECONDS (20): the time over which idle groups are measured; BENCH_SCALE_SECONDS (600).
