@@ -7,8 +7,8 @@
  * the file's last page is not padded.
  *
  * A part of a file may be only reserved (prepare.c). The first write to each such page changes the file's
- * metadata, which makes its sync much slower. So a small write that enters reserved space brings further pages
- * of zeros, and the next writes find their pages written. For large writes, the zeros cost more than they save. */
+ * metadata, which makes its sync much slower. So a small write that enters reserved space brings further
+ * pages of zeros, and the next writes find their pages written. For large writes, zeros do not pay. */
 #include "records.h"
 #include <stdlib.h>
 #include <string.h>

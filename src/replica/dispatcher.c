@@ -328,7 +328,7 @@ static void on_batch(void *state, struct fl_batch *batch)
     if (is_unreadable)
         fl__dispatcher_unlock_and_wake(dispatcher);
     else
-        give_task(dispatcher, &task->task, false);
+        give_task(dispatcher, &task->task, dispatcher->outbox.is_batching);
 }
 
 static void on_answer(void *state, struct fl_request *request, int outcome)
@@ -567,6 +567,20 @@ static bool is_stalled(const struct fl__dispatcher *dispatcher)
            (!dispatcher->queries.is_visible && (outbox->local.first || outbox->waiting.first));
 }
 
+/* Whether a new entry could reach no follower before one of them has answered. */
+static bool are_followers_batching(const struct fl_node *node)
+{
+    struct fl_peer_status peer;
+    bool is_any = false;
+    for (uint32_t k = 0;
+         node->raft && node->status.commit < node->status.last && fl_raft_peer(node->raft, k, &peer); k++) {
+        if (peer.is_up && !peer.is_batching)
+            return false;
+        is_any |= peer.is_batching;
+    }
+    return is_any;
+}
+
 fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher)
 {
     const fl_time_us now = fl__dispatcher_now(dispatcher);
@@ -584,7 +598,9 @@ fl_time_us fl__dispatcher_turn(struct fl__dispatcher *dispatcher)
         read_status(dispatcher);
     }
     dispatcher->has_notice = false;
+    const bool is_batching = are_followers_batching(dispatcher->node);
     fl__dispatcher_lock(dispatcher);
+    dispatcher->outbox.is_batching = is_batching;
     for (;;) {
         while (dispatcher->difference.index != 0 && dispatcher->node->release.mode != FL__RELEASE_ON_TRIAL)
             report_difference(dispatcher, dispatcher->node);

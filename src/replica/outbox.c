@@ -256,6 +256,8 @@ static bool next_write(struct fl__outbox *outbox, struct fl__attempt *out)
     struct fl__pack *pack = first_unsent(&outbox->writes);
     if (!pack || first->end_cause != FL_OK)
         return false;
+    if (outbox->is_batching && outbox->writes.sent_count > 0 && !pack->is_sealed && !pack->next)
+        return false;
     if (!pack->is_sealed)
         pack->number = outbox->next_number;
     if (pack->number - first->number >= FL__PACK_WINDOW)

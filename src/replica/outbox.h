@@ -11,7 +11,9 @@
  *       first pack, because a session ignores a pack that overtakes another.
  *   O5  It sends one pack at a time until one succeeds. Otherwise the packs behind a refused one, which are
  *       ignored, could keep the log or a link too full for it for ever.
- *   O6  An entry that closes packs has the digests of their results: see result_check.h. */
+ *   O6  An entry that closes packs has the digests of their results: see result_check.h.
+ *   O7  The last pack stays open while the leader could send it to no follower. That needs an earlier pack
+ *       with the node, whose answer ends the wait at the latest. */
 #ifndef FL_REPLICA_OUTBOX_H
 #define FL_REPLICA_OUTBOX_H
 
@@ -81,7 +83,8 @@ struct fl__outbox {
     fl_index previous;           /* The session that a registration must replace. */
     struct fl_request registration;
     uint8_t registration_bytes[FL__PACK_HEAD_SIZE];
-    bool is_removed; /* The member was removed: new calls fail. */
+    bool is_removed;  /* The member was removed: new calls fail. */
+    bool is_batching; /* The member leads, and all its followers would have to wait: see O7. */
 
     /* The digests that the log lacks: of the packs from `recorded` to before `told`, modulo the window. */
     uint32_t digests[FL__PACK_WINDOW];

@@ -224,6 +224,7 @@ static fl_index answer_quickly(struct single *single, uint32_t count)
 static void test_a_peer_that_is_near_gets_no_second_message_before_it_has_stored_the_first(void **state)
 {
     struct single single;
+    struct fl_peer_status peer;
     (void)state;
     lead_with(&single, &(const struct limits){.message_entries = 8});
     fl_index last = answer_quickly(&single, 10);
@@ -231,9 +232,11 @@ static void test_a_peer_that_is_near_gets_no_second_message_before_it_has_stored
         propose(&single, 1);
     check_sent(&single, 2, 0, last, last + 1);
     assert_null(sent(&single, 2, 1));
+    assert_true(fl_raft_peer(single.raft, 0, &peer) && peer.id == 2 && peer.is_batching);
     ack(&single, 2, sent(&single, 2, 0)->number, last + 1);
     check_sent(&single, 2, 1, last + 1, last + 6); /* What waited goes as one. */
     ack(&single, 2, sent(&single, 2, 1)->number, last + 6);
+    assert_true(fl_raft_peer(single.raft, 0, &peer) && !peer.is_batching);
     propose(&single, 20); /* More than a message carries: that is sent without waiting. */
     check_sent(&single, 2, 4, last + 22, last + 26);
     single_release(&single);

@@ -238,6 +238,30 @@ TEST(test_a_call_gets_its_result_only_from_a_snapshot_that_has_loaded)
     end();
 }
 
+TEST(test_writes_share_a_pack_while_no_follower_could_take_it)
+{
+    struct fl__outbox *outbox = &world.dispatcher.outbox;
+    struct fl__attempt first, second;
+    begin();
+    apply_next_attempt(1);
+    fl__delivery_end_applied(&world.dispatcher);
+    outbox->writes.is_probing = false;
+    outbox->is_batching = true;
+    call(SECOND);
+    assert_true(fl__outbox_next_attempt(outbox, SECOND, &first)); /* No answer would end its wait. */
+    for (int k = 0; k < 3; k++) {
+        call(SECOND);
+        assert_false(fl__outbox_next_attempt(outbox, SECOND, &second));
+    }
+    assert_false(fl__outbox_is_stalled(outbox));
+    outbox->is_batching = false;
+    assert_true(fl__outbox_next_attempt(outbox, SECOND, &second));
+    assert_int_equal(outbox->writes.last->open_count, 3);
+    assert_null(fl__outbox_answer(outbox, first.request, FL_EUNKNOWN, 0));
+    assert_null(fl__outbox_answer(outbox, second.request, FL_EUNKNOWN, 0));
+    end();
+}
+
 static void note_time(void *state, struct fl_pack *pack)
 {
     (void)state;
