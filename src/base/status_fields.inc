@@ -118,6 +118,8 @@ WHEN(overview->events.snapshot_failure[0] != '\0')
 /* What the node knows of its state machine: see host/common/machine_report.h. */
 WHEN(overview->machine.has_version)
     NODE(uint64_t, application_version, "application_version", overview->machine.version)
+WHEN(overview->machine.script_hash != 0)
+    NODE(uint64_t, script_hash, "script_hash", overview->machine.script_hash)
 WHEN(overview->machine.snapshot_failed != 0)
     NODE(uint64_t, snapshot_failed, "snapshot_failed", overview->machine.snapshot_failed)
 WHEN(overview->machine.snapshot_varies)

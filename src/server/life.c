@@ -12,6 +12,7 @@
 
 #include "keyspace/apply/apply.h"
 #include "keyspace/eviction/key_use.h"
+#include "keyspace/script/known_answers.h"
 #include "keyspace/script/sandbox_space.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/rights.h"
@@ -607,6 +608,24 @@ static int reserve_sandbox(struct fl_server *server, struct fl_error_report *rep
     return refusal == NULL ? FL_OK : fail(report, FL_ENOMEM, "%s", refusal);
 }
 
+/* The script gets a store of its own, whose sandbox is gone before the server reserves one. */
+static int check_scripts(struct fl_server *server, struct fl_error_report *report)
+{
+    struct fl__store *store = fl__store_create(&fl__commands, 0);
+    const char *refusal = store != NULL ? fl__sandbox_reserve(store) : NULL;
+    const uint32_t hash = store != NULL && refusal == NULL ? fl__known_answers_hash(store) : 0;
+    fl__store_destroy(store);
+    if (hash == 0)
+        return fail(report, FL_ENOMEM, "%s", refusal != NULL ? refusal : "memory could not be allocated");
+    server->options.script_hash = hash;
+    if (hash != FL__KNOWN_ANSWERS_STANDARD)
+        fl__server_log(
+            server, FL_LOG_WARN,
+            "computes some Lua scripts differently from the standard build (script hash %08x), so all members need a build of this kind: see docs/server/installing.md",
+            (unsigned)hash);
+    return FL_OK;
+}
+
 static int start_listening(struct fl_server *server, struct fl_error_report *report)
 {
     struct fl_io *io = server->network;
@@ -683,6 +702,8 @@ int fl_server_listen(struct fl_server **out, struct fl_io *io, const struct fl_s
         return fail(report, FL_ENOMEM, "memory could not be allocated");
     result = init(server, io, options) ? take_settings(server, options, report)
                                        : fail(report, FL_ENOMEM, "memory could not be allocated");
+    if (result == FL_OK && options->script_hash == 0)
+        result = check_scripts(server, report);
     if (result == FL_OK)
         result = reserve_sandbox(server, report);
     if (result == FL_OK)

@@ -157,6 +157,24 @@ async function upgrade(site) {
   await site.healthy(4009, 4019);
 }
 
+async function buildsDiffer(site) {
+  await site.found();
+  site.fault('n4', 'scripts', 'abcd');
+  await site.join('n4');
+  await site.awaitLine('n4', /was not added to the cluster: .*Lua scripts differently/);
+  const refusal = await site.expect(1, /FL2013[^]*leave n4 with other data/, 'member', 'add', 'n4', site.peer('n4'));
+  await site.healthy(4060);
+  await site.paste(refusal, 'member add n4');
+  for (const name of ['n1', 'n2', 'n3']) await site.awaitLine(name, /Lua scripts differently from n4 .*0000abcd there/);
+  await site.awaitLine('n4', /Lua scripts differently from n1 /);
+  const finding = await site.finding(4060, /n1 has the script hash \w+, that of the standard[^]*n4 .* 0000abcd\n/);
+  assert.ok(await site.write('n4'), 'the cluster goes on serving');
+  await site.paste(finding, 'snapshot');
+  site.mend('n4', 'scripts');
+  await site.restart('n4');
+  await site.healthy(4060);
+}
+
 async function mistypedCommands(site) {
   await site.found();
   await site.paste(await site.expect(2, /does not know "n2"/, 'leader', 'n2'), 'leader move n2');
@@ -178,5 +196,6 @@ export const situations = [
   { name: 'a new member does not catch up', codes: [], run: newMemberDoesNotCatchUp, isLong: true },
   { name: 'there are too many members', codes: [2008], run: tooManyMembers, isLong: true },
   { name: 'an upgrade is under way', codes: [2012, 4009, 4019], run: upgrade },
+  { name: 'builds run scripts differently', codes: [2013, 4060], run: buildsDiffer },
   { name: 'commands are mistyped', codes: [], run: mistypedCommands },
 ];

@@ -10,10 +10,11 @@
   *   terms      terms that it adds to those of its log       stuck      durable writes wait
  *   saving     the creation of a snapshot file waits
  *   crowded    its disk has no room for a snapshot file     announce   a replica's announced admin address
+ *   scripts    its script hash, in hexadecimal
  *   via        pairs ADDRESS=PROXY: it dials the proxy instead
  *
- * `flip`, `version` and `level` are read at the start. $FL_TEST_CLOCK_S moves the wall clock of each
- * node and of `tls init` by so many seconds. */
+ * `flip`, `version`, `scripts` and `level` are read at the start. $FL_TEST_CLOCK_S moves the wall clock of
+ * each node and of `tls init` by so many seconds. */
 #include <fairlead/server.h>
 
 #include "client/client.h"
@@ -269,6 +270,9 @@ WRAP(int, fl_server_listen, struct fl_server **out, struct fl_io *io, const stru
     add_faults(io, options->node.directory);
     if (has_fault("version", version))
         changed.version = version;
+    char hash[VALUE_SIZE];
+    if (has_fault("scripts", hash))
+        changed.script_hash = (uint32_t)strtoul(hash, NULL, 16);
     return real_fl_server_listen(out, io, &changed, report);
 }
 

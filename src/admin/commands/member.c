@@ -43,6 +43,7 @@ static const char *const reasons[] = {
     [FL_CHANGE_CLUSTER] = "other-cluster",
     [FL_CHANGE_USED] = "used",
     [FL_CHANGE_VERSION] = "version",
+    [FL_CHANGE_SCRIPTS] = "scripts",
 };
 
 /* ---------------------------------------------------------------------------------------------- the words */

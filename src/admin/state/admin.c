@@ -2,11 +2,17 @@
 #include "admin/state/admin.h"
 
 #include "admin/state/errors.h"
+#include "host/node/host.h"
 #include "host/observe.h"
 
 struct fl__admin *fl__admin_of(const struct fl_node *node)
 {
     return node ? (struct fl__admin *)fl__node_facts(node).observer : NULL;
+}
+
+void fl__admin_set_script_hash(struct fl__admin *admin, uint32_t hash)
+{
+    admin->node->machine_report.script_hash = hash;
 }
 
 struct fl__error_source fl__admin_error_source(const struct fl__admin *admin)

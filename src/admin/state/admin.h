@@ -45,6 +45,8 @@ struct fl__admin {
 };
 
 struct fl__admin *fl__admin_of(const struct fl_node *node); /* NULL if `node` is NULL. */
+/* Before the node's engine runs: see struct fl__machine_report. */
+void fl__admin_set_script_hash(struct fl__admin *admin, uint32_t hash);
 /* What an error reply needs to know about the node. */
 struct fl__error_source fl__admin_error_source(const struct fl__admin *admin);
 

@@ -98,6 +98,7 @@ enum fl__cli_code {
     FL__CODE_CHANGE_OTHER = 2010,       /* The node there is not the one that was meant. */
     FL__CODE_CHANGE_USED = 2011,        /* The node there has a log already. */
     FL__CODE_CHANGE_VERSION = 2012,     /* A node's version cannot do this. */
+    FL__CODE_CHANGE_SCRIPTS = 2013,     /* The new node runs scripts differently. */
     FL__CODE_SERVER_FIRST = 3001,       /* From here on they are the server's: src/server/state/errors.c. */
     /* What the doctor finds. */
     FL__CODE_SILENT = 4001,             /* A node does not answer. */
@@ -156,6 +157,7 @@ enum fl__cli_code {
     FL__CODE_MACHINE_FAILS = 4057,      /* A node cannot save or load its state, or another callback fails. */
     FL__CODE_STANDS_BY = 4058,          /* A replica waits for the switch to a new release. */
     FL__CODE_VERDICT = 4059,            /* A replica serves, although its replay was not confirmed. */
+    FL__CODE_SCRIPTS_DIFFER = 4060,     /* The nodes' builds run scripts differently. */
     FL__CODE_NOT_CHECKED = 4070,        /* The cluster reaches a node, and the command does not. */
     FL__CODE_OTHER_CLUSTER = 4071,      /* An address of --node leads to another cluster. */
 };

@@ -153,6 +153,10 @@ fl__cluster_rule fl__rules_zones_preference;
 
 fl__cluster_rule fl__rules_backup_age;
 
+/* ------------------------------------------------------------------------------ scripts (rules_scripts.c) */
+
+fl__cluster_rule fl__rules_scripts;
+
 /* -------------------------------------------------------------------------------- leases (rules_leases.c) */
 
 fl__cluster_rule fl__rules_leases_agree;

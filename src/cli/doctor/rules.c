@@ -542,6 +542,7 @@ static const struct {
     {.of_cluster = find_elections},
     {.of_node = find_gone},
     {.of_cluster = find_versions},
+    {.of_cluster = fl__rules_scripts},
     {.of_node = find_full_memory},
     {.of_node = find_refused_clients},
     {.of_cluster = find_even},

@@ -325,6 +325,11 @@ static const struct fl_explanation pages[] = {
      "All nodes must support membership changes. Nothing was changed.",
      "An upgrade is not complete, or the new node is older than the cluster.",
      "See what is missing: fairlead upgrade check."},
+    {FL__CODE_CHANGE_SCRIPTS, "error", "the new node computes Lua scripts differently",
+     "Every node runs each script, so the new node could get other data than the members. Nothing was changed.",
+     "Its build has another processor, compiler or Lua than the leader's. At its start, each node runs a script with "
+     "known answers; the members compare its hash.",
+     "Start the node with the build that the members run. If the cluster uses no scripts or functions, --force adds it."},
     /* What the doctor finds; the word is the one that such a finding begins with. */
     {FL__CODE_SILENT, "problem", "a node does not answer",
      "The node is a member of the cluster, but its Redis port did not answer in time. The others work as "
@@ -698,6 +703,12 @@ static const struct fl_explanation pages[] = {
      "The member's replay has reached another state than its checkpoint has, or the two could not be compared.",
      "The program has changed, or its writes are not deterministic. The finding has the member's reason.",
      "Check the data, and give each change of the logic a new release name: docs/library/changing-your-program.md."},
+    {FL__CODE_SCRIPTS_DIFFER, "problem", "the nodes compute Lua scripts differently",
+     "The nodes have different hashes for a script with known answers. Every node runs each script, so some scripts "
+     "leave them with different data, and an acknowledged write can be missing on the majority. The cluster goes on serving.",
+     "Their builds have different processors, compilers or Lua libraries.",
+     "Take a snapshot, so that no node runs old scripts again. Then give all nodes the same build, one at a time: "
+     "docs/server/installing.md."},
     {FL__CODE_NOT_CHECKED, "hint", "a node is up, but the command cannot reach its address",
      "The cluster hears from this node, but the command cannot reach its Redis port. Another member forwards the "
      "command's requests to it. If one of the two runs an older version, that fails: then the node's disk, memory, "

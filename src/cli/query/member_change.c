@@ -45,6 +45,8 @@ static const struct refusal {
                            "the node there belongs to another cluster"},
     [FL_CHANGE_USED] = {"used", FL__CODE_CHANGE_USED, "the new node already has a log"},
     [FL_CHANGE_VERSION] = {"version", FL__CODE_CHANGE_VERSION, "a node's version does not support this"},
+    [FL_CHANGE_SCRIPTS] = {"scripts", FL__CODE_CHANGE_SCRIPTS,
+                           "the new node's build computes Lua scripts differently from the leader's"},
 };
 
 /* ------------------------------------------------------------------------------------------------- asking */
@@ -317,6 +319,11 @@ static void say_facts(const struct fl__survey *survey, const struct fl__membersh
         fl__say_fact("now", "%s",
                      outcome->member[0] != '\0' ? outcome->member : "the cluster's level is too low");
         fl__say_fact("do", "fairlead upgrade check%s", options);
+        return;
+    case FL_CHANGE_SCRIPTS:
+        fl__say_fact("now", "a script could leave %s with other data than the members have", outcome->member);
+        fl__say_fact("do", "start it with the build that the members run: docs/server/installing.md");
+        say_forced("or", *change, options);
         return;
     case FL_CHANGE_NOT_REFUSED:
         if (fl__problem_is_denial(&outcome->problem))

@@ -9,6 +9,12 @@
 #define FL__PROBLEM_TEXT_SIZE 160
 #define FL__RESULT_SUMMARY_SIZE 100
 
+/* A node without a hash, such as an older one, differs from no other. */
+static inline bool fl__script_hashes_differ(uint32_t one, uint32_t other)
+{
+    return one != 0 && other != 0 && one != other;
+}
+
 struct fl__difference_count {
     uint64_t count; /* Of entries whose results differ. */
     fl_index last;
@@ -46,7 +52,8 @@ struct fl__machine_report {
     void (*watch)(void *context);
     void *watch_context;
     bool has_version;
-    uint32_t version; /* The application's. */
+    uint32_t version;     /* The application's. */
+    uint32_t script_hash; /* A server's: see keyspace/script/known_answers.h. 0: the machine is no server. */
     /* A sentence about a callback that fails, hangs or has crashed the process; empty: there is none. */
     char problem[FL__PROBLEM_TEXT_SIZE];
     fl_index snapshot_failed; /* The entry of the last save that failed; 0 after a later success. */

@@ -247,6 +247,9 @@ static enum fl__verdict check_answer(const struct fl_node *node, const struct fl
         return refuse(request, FL_CHANGE_VERSION, hello->name);
     if (hello->founded && !fl__roster_find(now, hello->incarnation))
         return refuse(request, FL_CHANGE_USED, hello->name);
+    if (fl__script_hashes_differ(hello->script_hash, node->machine_report.script_hash) &&
+        !request->is_forced && !fl__roster_find(now, hello->incarnation))
+        return refuse(request, FL_CHANGE_SCRIPTS, hello->name);
     return FL__VERDICT_BEGINS;
 }
 

@@ -120,6 +120,7 @@ void fl__founding_fill_hello(struct fl_node *node, struct fl__hello *hello)
     hello->level = fl__level_known(node);
     hello->is_on_disk = node->snapshots.is_on_disk;
     hello->pass = node->options.pass;
+    hello->script_hash = node->machine_report.script_hash;
     hello->is_leaderless = !node->status.has_leader;
     hello->is_newly_restored = fl__rivals_is_newly_restored(node);
     hello->has_served_beside_successor = fl__succession_has_served_beside(node);
@@ -141,6 +142,17 @@ static enum fl__refusal check_stranger(const struct fl_node *node, const struct 
         return has_namesake ? FL__REFUSED_INCARNATION : FL__REFUSED_NOT_MEMBER;
     /* A list that is not committed may be cut again, and then it is a member. */
     return fl__configuration_is_committed(node) ? FL__REFUSED_REMOVED : FL__REFUSED_NOT;
+}
+
+/* Once for each process of a member. */
+static void compare_scripts(struct fl_node *node, const struct fl__hello *hello, const struct fl__slot *slot)
+{
+    const uint32_t own = node->machine_report.script_hash;
+    if ((!slot || slot->boot != hello->boot) && fl__script_hashes_differ(hello->script_hash, own))
+        fl__say(
+            &node->log, FL_LOG_ERROR,
+            "computes some Lua scripts differently from %s (script hash %08x here, %08x there), so a script can leave them with different data; run fairlead doctor",
+            hello->name, (unsigned)own, (unsigned)hello->script_hash);
 }
 
 enum fl__refusal fl__founding_check(struct fl_node *node, const struct fl__hello *hello,
@@ -168,6 +180,7 @@ enum fl__refusal fl__founding_check(struct fl_node *node, const struct fl__hello
         return why;
     if (hello->is_on_disk != node->snapshots.is_on_disk)
         return FL__REFUSED_SNAPSHOTS;
+    compare_scripts(node, hello, slot);
     return hello->level < node->roster.level ? FL__REFUSED_LEVEL : FL__REFUSED_NOT;
 }
 

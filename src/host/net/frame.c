@@ -21,7 +21,8 @@
  *           joins, 16 it knows no leader; since 0.5.0: 32 its state machine keeps its state on disk;
  *           since 0.7.0: 64 it has had a leader while a successor of its cluster ran;
  *           since 0.8.0: 128 it asks to be added, 256 as a learner, 512 the fields for a joining node follow;
- *           since 0.9.0: 1024 it was restored or recovered, and has not served yet
+ *           since 0.9.0: 1024 it was restored or recovered, and has not served yet;
+ *           since 0.10.0: 2048 a script hash follows
  *    16 16  cluster id
  *    32  8  incarnation
  *    40  8  boot nonce
@@ -44,6 +45,7 @@
  *     -  2  the result of the request to join, negated
  *     -  1  enum fl_change_refusal
  *     -  1  the number of the cluster's ancestors, then 16 for the id of each
+ *     -  4  a server's script hash; only with flag 2048
  *
  * REFUSE ends a connection.
  *     0  1  enum fl__refusal
@@ -146,6 +148,7 @@
 #define HELLO_AS_LEARNER 256u
 #define HELLO_FOR_JOINER 512u
 #define HELLO_NEWLY_RESTORED 1024u
+#define HELLO_SCRIPT_HASH 2048u
 
 #define MESSAGE_FIXED_SIZE 112
 #define OUTLINE_FIXED_SIZE 40
@@ -296,7 +299,7 @@ static void put_for_joiner(struct fl__buffer *out, size_t begin, const struct fl
     fl__buffer_number(out, hello->join.state, 1);
     fl__buffer_number(out, (uint64_t)-hello->join.result, 2);
     fl__buffer_number(out, hello->join.why, 1);
-    const size_t used = out->size - begin + 1;
+    const size_t used = out->size - begin + 1 + (hello->script_hash != 0 ? 4 : 0);
     const size_t room = used < FL__GREETING_SIZE_MAX ? (FL__GREETING_SIZE_MAX - used) / 16 : 0;
     const size_t count = ancestry->count < room ? ancestry->count : room;
     fl__buffer_number(out, count, 1);
@@ -323,6 +326,7 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
 {
     const bool is_for_joiner =
         hello->level != 0 && (hello->join.state != FL__JOIN_IGNORED || hello->ancestry.count > 0);
+    const bool has_script_hash = hello->level != 0 && hello->script_hash != 0;
     size_t begin = fl__frame_begin(out, FL__FRAME_HELLO);
     fl__buffer_put(out, MAGIC, MAGIC_SIZE);
     fl__buffer_number(out, hello->protocol_min, 2);
@@ -334,7 +338,8 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
                           hello->has_served_beside_successor * HELLO_BESIDE_SUCCESSOR +
                           hello->asks_to_join * HELLO_ASKS_TO_JOIN +
                           hello->joins_as_learner * HELLO_AS_LEARNER + is_for_joiner * HELLO_FOR_JOINER +
-                          hello->is_newly_restored * HELLO_NEWLY_RESTORED,
+                          hello->is_newly_restored * HELLO_NEWLY_RESTORED +
+                          has_script_hash * HELLO_SCRIPT_HASH,
                       4);
     fl__buffer_put(out, hello->cluster_id, sizeof hello->cluster_id);
     fl__buffer_number(out, hello->incarnation, 8);
@@ -350,7 +355,7 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
         fl__buffer_number(out, hello->edition.index, 8);
         fl__buffer_number(out, hello->edition.lineage, 8);
         fl__buffer_number(out, hello->target_id, 8);
-        const bool has_name = hello->application[0] != '\0' || is_for_joiner;
+        const bool has_name = hello->application[0] != '\0' || is_for_joiner || has_script_hash;
         const bool has_hash = hello->list_hash != 0 || has_name;
         const bool has_places = hello->any_port != 0 || hello->seen_host[0] != '\0' || has_hash;
         if (hello->pass != 0 || has_places)
@@ -365,6 +370,8 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
             fl__buffer_text(out, hello->application);
         if (is_for_joiner)
             put_for_joiner(out, begin, hello);
+        if (has_script_hash)
+            fl__buffer_number(out, hello->script_hash, 4);
     }
     (void)fl__frame_end(out, begin, 0);
 }
@@ -419,6 +426,8 @@ int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out)
     }
     if (flags & HELLO_FOR_JOINER && get_for_joiner(&cursor, out) != FL_OK)
         return FL_EMESSAGE;
+    if (flags & HELLO_SCRIPT_HASH)
+        out->script_hash = (uint32_t)fl__cursor_number(&cursor, 4);
     /* Later versions may say more behind this. */
     return cursor.failed || out->protocol_min > out->protocol_max ? FL_EMESSAGE : FL_OK;
 }

@@ -12,6 +12,7 @@
 #include "host/node/host.h"
 #include "host/replication/forward.h"
 #include "keyspace/apply/memory_check.h"
+#include "keyspace/script/known_answers.h"
 #include "keyspace/store/state.h"
 #include "server/state/phrases.h"
 #include "server/state/server.h"
@@ -101,6 +102,8 @@ static int open_server(struct fl__life_node *node, const struct fl_node_options 
     server.node = *options;
     server.node.phrase = fl__server_phrase;
     server.listen = node->client;
+    /* Running the script of known answers at each start would take too long. */
+    server.script_hash = FL__KNOWN_ANSWERS_STANDARD;
     const uint32_t *file = &logins->files.files[node->number], secret = *file;
     server.password = logins->has_file ? fl__password_files_name(&logins->files, secret, password) : NULL;
     server.password_reset = &logins->resets[node->number];

@@ -295,6 +295,14 @@ static void test_an_answer_to_a_joining_node_has_as_many_ancestors_as_fit(void *
     assert_int_equal(got.ancestry.cluster_ids[0][15], 1);
     assert_int_equal(got.ancestry.cluster_ids[got.ancestry.count - 1][15], FL_ANCESTORS_MAX);
 
+    sent.script_hash = 0xfedcba98;
+    for (size_t size = 16; size > 0; size--) { /* The hash finds room after any number of ancestors. */
+        sent.name[size] = '\0';
+        assert_int_equal(write_and_read(&sent).script_hash, sent.script_hash);
+    }
+    got = write_and_read(&(struct fl__hello){.level = 4, .script_hash = 9});
+    assert_true(got.script_hash == 9 && got.pass == 0 && got.list_hash == 0);
+
     sent.level = 0; /* The form of the first release has no place for them. */
     assert_int_equal(write_and_read(&sent).ancestry.count, 0);
 }
