@@ -18,7 +18,6 @@ set(FL_DATE 2027-01-02) # Of this version, for the manual's pages.
 set(FL_ABI 1) # The soname's number: rises when programs that are linked already can no longer run (decision 026).
 
 include(GNUInstallDirs)
-find_package(PkgConfig REQUIRED)
 
 # ------------------------------------------------------------------------------------------------------------- options
 
@@ -34,6 +33,8 @@ option(FL_LIBEDIT "Line editing in `fairlead cli`, where libedit is there; witho
 option(FL_LTO "Optimize all files when linking, as packages do, and not only the hot path: slow to build" OFF)
 set(FL_PGO "" CACHE STRING "Profile-guided optimization with gcc: generate or use; tools/train sets it")
 option(FL_URING "The engine on io_uring, where the kernel's headers know it" ON)
+option(FL_FROM_SOURCE "Compile Lua, lua-cjson, cJSON and inih from their source, even where the system has them" OFF)
+set(FL_SOURCES "" CACHE STRING "A directory or URL with the archives of these four; empty: $FL_SOURCES, or their projects' sites")
 set(FL_ONLY_FLOORS "" CACHE STRING "Folders of src/ to build, fewer while one does not compile; empty: all")
 if(FL_LIBRARY_ONLY)
     set(FL_ONLY_FLOORS core io tls log host base resp admin replica groups scenario sim)
@@ -108,54 +109,7 @@ endif()
 
 # -------------------------------------------------------------------------------------------------------- dependencies
 
-pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv)
-pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
-set(required "")
-if(PROJECT_IS_TOP_LEVEL AND NOT FL_LIBRARY_ONLY)
-    set(required REQUIRED)
-    message(STATUS "Looking for what the program needs; -DFL_LIBRARY_ONLY=ON builds the library without it")
-endif()
-if(FL_TLS OR NOT FL_LIBRARY_ONLY)
-    pkg_check_modules(openssl ${required} IMPORTED_TARGET openssl>=3)
-    if(NOT openssl_FOUND)
-        message(STATUS "libfairlead-tls is left out: it needs OpenSSL 3")
-    endif()
-endif()
-if(NOT FL_LIBRARY_ONLY)
-    pkg_check_modules(microhttpd ${required} IMPORTED_TARGET libmicrohttpd)
-    pkg_check_modules(cjson ${required} IMPORTED_TARGET libcjson)
-    pkg_check_modules(inih ${required} IMPORTED_TARGET inih)
-    pkg_check_modules(zstd ${required} IMPORTED_TARGET libzstd>=1.4)
-    if(FL_SYSTEMD)
-        pkg_check_modules(libsystemd IMPORTED_TARGET libsystemd)
-    endif()
-    if(FL_LIBEDIT)
-        pkg_check_modules(libedit IMPORTED_TARGET libedit)
-    endif()
-    find_path(FL_LUA_INCLUDE lua.h PATH_SUFFIXES lua5.1 lua51 lua-5.1 DOC "Where the headers of Lua 5.1 are")
-    find_library(FL_LUA_LIBRARY NAMES liblua5.1.a liblua51.a liblua-5.1.a DOC "The static library of Lua 5.1")
-    find_library(FL_LUA_CJSON NAMES liblua5.1-cjson.a DOC "The static library of lua-cjson, for Lua 5.1")
-endif()
-
-# Lua 5.1 and its JSON library, for scripts: their objects become part of the keyspace (tools/lua).
-if(NOT FL_LIBRARY_ONLY AND FL_LUA_INCLUDE AND FL_LUA_LIBRARY AND FL_LUA_CJSON)
-    set(lua_directory ${PROJECT_BINARY_DIR}/lua)
-    set(lua_marker ${lua_directory}/lua_names.h)
-    if(NOT EXISTS ${lua_marker} OR ${PROJECT_SOURCE_DIR}/tools/lua IS_NEWER_THAN ${lua_marker}
-       OR ${FL_LUA_LIBRARY} IS_NEWER_THAN ${lua_marker} OR ${FL_LUA_CJSON} IS_NEWER_THAN ${lua_marker})
-        execute_process(COMMAND sh ${PROJECT_SOURCE_DIR}/tools/lua ${FL_LUA_LIBRARY} ${FL_LUA_CJSON} ${lua_directory}
-                                ${CMAKE_NM} ${CMAKE_OBJCOPY} COMMAND_ERROR_IS_FATAL ANY)
-    endif()
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/lua)
-    file(GLOB lua_objects ${lua_directory}/*.o)
-    set_source_files_properties(${lua_objects} PROPERTIES EXTERNAL_OBJECT TRUE)
-    add_library(fl_lua INTERFACE)
-    target_include_directories(fl_lua SYSTEM INTERFACE ${lua_directory} ${FL_LUA_INCLUDE})
-    target_link_libraries(fl_lua INTERFACE m)
-elseif(required)
-    message(FATAL_ERROR "Scripts need the static libraries and headers of Lua 5.1 and lua-cjson "
-                        "(Debian: liblua5.1-0-dev, lua-cjson-dev); FL_LUA_INCLUDE, FL_LUA_LIBRARY and FL_LUA_CJSON say where they are")
-endif()
+include(tools/dependencies.cmake)
 
 # -------------------------------------------------------------------------------------------------------------- floors
 
@@ -506,7 +460,9 @@ if(TARGET fl_sim AND TARGET fairlead_static)
         endforeach()
         target_sources(fairlead_sim PRIVATE ${lua_objects} "$<FILTER:$<TARGET_OBJECTS:fl_client>,INCLUDE,/(answer|draft)[^/]*$>")
     endif()
-    if(TARGET PkgConfig::cjson)
+    if(TARGET bundled_cjson)
+        target_sources(fairlead_sim PRIVATE $<TARGET_OBJECTS:bundled_cjson>)
+    elseif(TARGET PkgConfig::cjson)
         target_link_libraries(fairlead_sim PRIVATE PkgConfig::cjson)
         set(sim_requires "libxxhash libcjson")
     endif()
@@ -538,7 +494,6 @@ if(TARGET fl_web)
     if(TARGET playground-wasm)
         list(APPEND page_files ${PROJECT_BINARY_DIR}/web/core.wasm)
     endif()
-    find_program(FL_GZIP NAMES gzip REQUIRED DOC "Compresses the page's files")
     file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/web)
     set(compressed_files "")
     set(embedded_data "")

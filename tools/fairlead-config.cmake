@@ -5,7 +5,7 @@
 #   fairlead::fairlead-static  static      libuv, libxxhash
 #   fairlead::tls              tls
 #   fairlead::tls-static       tls-static  libuv, libxxhash, openssl
-#   fairlead::sim              sim         libxxhash; libcjson if it was built with the server
+#   fairlead::sim              sim         libxxhash; libcjson if it was built with the system's
 include(${CMAKE_CURRENT_LIST_DIR}/fairlead-targets.cmake)
 set(fairlead_shared_FOUND TRUE)
 
@@ -30,8 +30,7 @@ if(fairlead_tls_FOUND AND fairlead_static_FOUND AND TARGET PkgConfig::openssl)
     include(${CMAKE_CURRENT_LIST_DIR}/fairlead-tls-static-targets.cmake)
     set(fairlead_tls-static_FOUND TRUE)
 endif()
-set(fairlead_sim_has_server @sim_has_server@)
-if(TARGET Threads::Threads AND TARGET PkgConfig::xxhash AND (TARGET PkgConfig::cjson OR NOT fairlead_sim_has_server)
+if(TARGET Threads::Threads AND TARGET PkgConfig::xxhash AND (TARGET PkgConfig::cjson OR NOT "@sim_requires@" MATCHES libcjson)
    AND EXISTS ${CMAKE_CURRENT_LIST_DIR}/fairlead-sim-targets.cmake)
     include(${CMAKE_CURRENT_LIST_DIR}/fairlead-sim-targets.cmake)
     set(fairlead_sim_FOUND TRUE)

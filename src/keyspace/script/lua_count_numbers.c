@@ -129,6 +129,10 @@ __attribute__((format(printf, 2, 0))) static int print_item(char *out, const cha
         charge_digits(block, number, whole_digits + (dot != NULL ? (uint64_t)strtol(dot + 1, NULL, 10) : 6));
     }
     fl__sandbox_charge(block, FORMAT_UNITS);
+    if (conversion == 'p') { /* As glibc prints a pointer. Other C libraries have no "(nil)". */
+        const unsigned long address = (uintptr_t)va_arg(list, void *);
+        return address != 0 ? snprintf(out, ITEM_SIZE, "0x%lx", address) : snprintf(out, ITEM_SIZE, "(nil)");
+    }
     return vsnprintf(out, ITEM_SIZE, format, list);
 }
 
@@ -165,7 +169,8 @@ static double parse(struct fl__block *block, const char *text, char **end)
     fl__sandbox_spend(block, size / LEGACY_CONVERTED_SIZE);
     fl__sandbox_charge(block, PARSE_UNITS + exponent / 4 +
                                   (size < PARSED_DIGITS_MAX ? size : PARSED_DIGITS_MAX) * PARSED_DIGIT_UNITS);
-    return value;
+    /* musl drops the sign of "-nan", and glibc keeps it. */
+    return isnan(value) && !signbit(value) && memchr(text, '-', size) != NULL ? -value : value;
 }
 
 /* Lua goes through blanks before and behind the number as well. */
@@ -255,7 +260,11 @@ static int math_fmod(lua_State *lua)
     const double y = luaL_checknumber(lua, 2); /* First, as in Debian's build: it decides the error. */
     const double x = luaL_checknumber(lua, 1);
     fl__sandbox_charge(fl__sandbox_current(), INTEGER_UNITS + 2 * (exponent_of(x) + exponent_of(y)));
+#ifdef FL_TOOLS_LUA_ALIKE_H /* With a distribution's Lua, the sign of NaN stays the processor's. */
+    lua_pushnumber(lua, fl__alike_result(fmod(x, y), x, y));
+#else
     lua_pushnumber(lua, fmod(x, y));
+#endif
     return 1;
 }
 

@@ -8,7 +8,7 @@
  *
  *   - Scripts call libraries that are written here: `redis` (lua_redis.c, which runs commands through
  *     script_call.h), `bit` and `struct`, `cmsgpack`, and the patterns of `string`.
- *   - Lua and lua-cjson are the distribution's, compiled without changes. tools/lua redirects some of their
+ *   - Lua and lua-cjson come from Debian, or from tools/lua.cmake. tools/lua redirects some of their
  *     internal calls to the functions of lua_hooks.h. The lua_count_*.c files count work there, lua_base.c
  *     keeps scripts from changing the libraries, and sandbox_memory.c controls allocation and garbage
  *     collection.
