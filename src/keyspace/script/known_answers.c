@@ -8,7 +8,7 @@
 
 #include <xxhash.h>
 
-/* MessagePack keeps all bits of a number, and os.clock() is the work that has been counted. */
+/* MessagePack keeps all bits of a number but NaN. os.clock() is the work that has been counted. */
 static const char script[] =
     "local answers = {} "
     "local function try(...) answers[#answers + 1] = cmsgpack.pack(pcall(...)) .. os.clock() end "
@@ -23,6 +23,10 @@ static const char script[] =
     "  try(function() return x % 0.3, x % 0, x ^ 0.7, x * 0, x - x, ({1, 2})[x], cjson.encode(x) end) "
     "end "
     "try(function(x, zero) return (x * 1103515245 + 12345) % 2147483647, zero / zero end, 123456789, 0) "
+    "try(string.format, '%g %g %g %g', 0 / 0, math.sqrt(-1), math.fmod(1, 0), tonumber'-nan') "
+    "try(cjson.encode, {[2^32] = 1}) "
+    /* The C library's text for NULL, and the size of Lua's buffers, which is its BUFSIZ. */
+    "try(tostring, cjson.null) try(string.upper, ('x'):rep(3000)) "
     /* Functions that a compiler may inline, and the order in which it evaluates their arguments. */
     "for name in ('acos atan2 ceil exp floor fmod frexp ldexp log modf pow sin sqrt'):gmatch'%w+' do "
     "  try(math[name], -2.5, 0.3) try(math[name], 'a', 'b') "

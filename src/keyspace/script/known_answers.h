@@ -12,7 +12,7 @@ struct fl__store;
 
 /* The hash of the standard build: gcc and Debian 12's Lua on x86-64. Members of different versions compare
  * their hashes, so neither this number nor the script may change after a release. */
-#define FL__KNOWN_ANSWERS_STANDARD 0x11b466cfu
+#define FL__KNOWN_ANSWERS_STANDARD 0x927e0cffu
 
 /* Applies the script to a new store, which is good for nothing else afterwards. 0: memory is short. */
 uint32_t fl__known_answers_hash(struct fl__store *store);
