@@ -53,7 +53,7 @@ static void append_runs(struct fl__log *log, const struct fl_message *message, f
     }
 }
 
-static void truncate(struct fl_raft *raft, fl_index from)
+static void truncate_log(struct fl_raft *raft, fl_index from)
 {
     fl_assert(from > raft->commit && raft->role != FL_LEADER); /* I4 */
     fl__note(raft, (struct fl_note){.kind = FL_NOTE_TRUNCATED,
@@ -96,7 +96,7 @@ int fl__append_entries(struct fl_raft *raft, const struct fl_message *message, s
     if (last < first)
         return FL_EFULL;
     if (conflict)
-        truncate(raft, first);
+        truncate_log(raft, first);
     append_runs(&raft->log, message, first, last);
     raft->work |= FL__WORK_PERSIST;
     for (uint32_t k = 0; k < message->config_count; k++)

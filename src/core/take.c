@@ -153,7 +153,7 @@ static bool take_commit(struct fl_raft *raft, struct fl_work *work)
 }
 
 /* Apart, so that an empty-handed call saves no registers. */
-static __attribute__((noinline)) bool take_some(struct fl_raft *raft, struct fl_work *work)
+static FL__ATTRIBUTE(noinline) bool take_some(struct fl_raft *raft, struct fl_work *work)
 {
     if ((raft->work & FL__WORK_PERSIST) && fl__persist_take(raft, work))
         return true;
