@@ -5,13 +5,17 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#ifdef SIGALRM
 #include <unistd.h>
+#endif
 
 void fl_panic(const char *file, int line, const char *what)
 {
+#ifdef SIGALRM /* `./run figures` also compiles this file on Windows, which has no alarms. */
     /* Whoever does not read this must not keep a broken process alive. */
     signal(SIGALRM, SIG_DFL);
     alarm(1);
+#endif
     if (line == 0)
         fprintf(stderr, "fairlead: misuse of %s: %s\n", file, what);
     else

@@ -34,9 +34,9 @@ for program in as ld dirname mkdir mktemp rm; do ln -s "$(command -v $program)" 
 # Only the first run compiles. The later ones get its two programs.
 cat >"$scratch/bin/cc" <<END
 #!/bin/sh
-[ "\$1" = -E ] || [ ! -f "$scratch/narrate" ] || exec $(command -v cp) "$scratch/figure7" "$scratch/narrate" .
+[ "\$1" = -E ] || [ ! -f "$scratch/narrate.exe" ] || exec $(command -v cp) "$scratch"/*.exe .
 $(command -v cc) "\$@" || exit
-[ ! -f narrate ] || $(command -v cp) figure7 narrate "$scratch"
+[ ! -f narrate.exe ] || $(command -v cp) ./*.exe "$scratch"
 END
 chmod +x "$scratch/bin/cc"
 
@@ -90,7 +90,13 @@ mkdir "$scratch/tmp"
 ! figures CC=no-such-compiler || fail "it passed without a compiler"
 says_once '`no-such-compiler` does not work'
 
+# MinGW may have only gcc, and its headers have no SIGALRM.
+mv "$scratch/bin/cc" "$scratch/bin/gcc"
+figures || fail "it needs the name cc"
+printf '#include_next <signal.h>\n#undef SIGALRM\n' >"$scratch/signal.h"
+cc -fsyntax-only -isystem "$scratch" -I"$root/include" "$root/src/io/panic.c" || fail "it needs SIGALRM"
+
 echo "expect leader S4 term 9" >>"$scratch/a clone/tools/figure-8-unsafe.txt"
 ! figures || fail "it passed although the core did not do what the scenario expects"
 says_once "the scenario failed at line"
-echo "7 passed, 0 failed"
+echo "8 passed, 0 failed"
