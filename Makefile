@@ -1,5 +1,5 @@
 # Everyday commands. CMakeLists.txt describes the build; the files in tools/ do the longer things.
-JOBS ?= $(shell nproc)
+JOBS ?= $(shell nproc 2>/dev/null || echo 1)
 BUILD = cmake --build build -j$(JOBS)
 
 .DEFAULT_GOAL = all

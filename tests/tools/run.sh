@@ -60,8 +60,8 @@ ran_not() {
 mkdir "$scratch/a tree"
 cd "$scratch/a tree"
 mkdir tools tests .ci
-(cd "$root" && cp -r --parents test tools/test tools/testing tools/tree tools/progress tools/install-conda-tools .ci/run \
-    .ci/unoptimized.cmake tests/register.cmake tests/run-test CMakePresets.json "$scratch/a tree")
+(cd "$root" && cp -r --parents test tools/test tools/testing tools/tree tools/prerequisites tools/progress tools/install-conda-tools \
+    .ci/run .ci/unoptimized.cmake tests/register.cmake tests/run-test CMakePresets.json "$scratch/a tree")
 program tools/install-packages </dev/null
 git init --quiet
 printf '%s\n' '/build*/' __pycache__ notes ports held slowest >.gitignore

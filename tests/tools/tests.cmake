@@ -7,6 +7,7 @@ fl_test(release_parts_are_counted LABELS tools COST 10 COMMAND sh tests/tools/re
 fl_test(missing_packages_are_skipped LABELS tools COUNTS COST 10 COMMAND sh tests/tools/install_packages.sh)
 fl_test(dependencies_are_checked LABELS tools SLOW COUNTS COST 10
         COMMAND sh tests/tools/dependencies.sh ${FL_LUA_LIBRARY} ${FL_LUA_CJSON})
+fl_test(first_commands_say_what_is_missing LABELS tools COUNTS COST 10 COMMAND sh tests/tools/first_commands.sh)
 # FL_TEST_LONG=1 registers more tests, which need ports too.
 fl_test(release_check_configures LABELS tools SLOW COST 10 ENVIRONMENT FL_TEST_LONG=1
         COMMAND ${CMAKE_COMMAND} -S . -B ${PROJECT_BINARY_DIR}/long-tests --log-level=WARNING)
