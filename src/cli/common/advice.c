@@ -41,22 +41,33 @@ char *fl__shell_word(const char *text, char *out, size_t size)
     return out;
 }
 
+/* Finds the first program of this name in $PATH. */
+static bool find_program(const char *name, struct stat *found)
+{
+    const char *path = getenv("PATH");
+    while (path != NULL && *path != '\0') {
+        char file[PATH_MAX];
+        int length = (int)strcspn(path, ":");
+        snprintf(file, sizeof file, "%.*s/%s", length, path, name);
+        if (length > 0 && access(file, X_OK) == 0 && stat(file, found) == 0 && S_ISREG(found->st_mode))
+            return true;
+        path += length + (path[length] == ':');
+    }
+    return false;
+}
+
+bool fl__shell_finds(const char *name)
+{
+    struct stat found;
+    return find_program(name, &found);
+}
+
 /* Whether the first program of our name in $PATH is this one. */
 static bool shell_finds_us(void)
 {
     struct stat own, found;
-    const char *path = getenv("PATH");
-    if (path == NULL || stat("/proc/self/exe", &own) != 0)
-        return false;
-    while (*path != '\0') {
-        char file[PATH_MAX];
-        int length = (int)strcspn(path, ":");
-        snprintf(file, sizeof file, "%.*s/" OWN_NAME, length, path);
-        if (length > 0 && access(file, X_OK) == 0 && stat(file, &found) == 0 && S_ISREG(found.st_mode))
-            return found.st_dev == own.st_dev && found.st_ino == own.st_ino;
-        path += length + (path[length] == ':');
-    }
-    return false;
+    return stat("/proc/self/exe", &own) == 0 && find_program(OWN_NAME, &found) &&
+           found.st_dev == own.st_dev && found.st_ino == own.st_ino;
 }
 
 static bool has_own_name(const char *path)

@@ -5,11 +5,15 @@
 
 #include "cli/common/settings.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 
 /* How the reader's shell calls this program: "fairlead" if it finds it by that name, or a path. */
 void fl__program(char out[FL__WORD_SIZE]);
+
+/* Whether $PATH has a program of this name. */
+bool fl__shell_finds(const char *name);
 /* The text, in which each command "fairlead VERB" begins with that instead. Returns `out`. */
 char *fl__advice(const char *text, char *out, size_t size);
 /* A text as one word for a shell: quoted if it has to be. Returns `out`. */

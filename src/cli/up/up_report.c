@@ -100,9 +100,9 @@ static void print_hints(const struct up *up)
                HINT_WIDTH - 7 - survey->views[0].has_https, survey->views[0].web, cluster->shown);
     else
         printf("  data   %s\n", cluster->shown);
-    if (up->asker.password == NULL && up->asker.keys == NULL)
+    if (up->asker.password == NULL && up->asker.keys == NULL && fl__shell_finds("redis-cli"))
         snprintf(try, sizeof try, "redis-cli -p %u set hello world", cluster->port);
-    else /* It knows the password and the certificate by itself. */
+    else /* It is always installed, and knows the password and the certificate by itself. */
         snprintf(try, sizeof try, "%s cli%s set hello world", program, dir);
     print_encryption(up);
     if (strlen(try) <= HINT_WIDTH)
