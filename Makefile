@@ -6,7 +6,7 @@ BUILD = cmake --build build -j$(JOBS)
 BENCHMARKS = $(addprefix bench-,timed counted server distance failover degraded polling tls types feed snapshot sqlite save library waiting python \
         releases groups members core memory repair lua work costs)
 .PHONY: all run figures test test-all unit seeds test-long asan tsan fuzz mutants proof check check-long bench $(BENCHMARKS) \
-        amalgamation optimized deb test-deb static test-static install uninstall clean
+        amalgamation optimized deb test-deb static test-static wheel install uninstall clean
 
 all: build/compile_commands.json
 	@$(BUILD)
@@ -109,6 +109,10 @@ static:
 test-static:
 	@tools/install-packages static
 	@sh tests/package/static.sh build/static
+
+# The Python package and the static program as one wheel for pip, in build/wheel. It needs micromamba.
+wheel: static
+	@JOBS=$(JOBS) tools/wheel
 
 clean:
 	rm -rf build build-asan build-tsan build-fuzz build-debug build-coverage build-clang build-optimized
