@@ -17,6 +17,10 @@ NEEDS = ("The build needs Linux, a C compiler, CMake 3.25, pkg-config, and the h
 
 
 class BuildWithCMake(build_ext):  # type: ignore[misc]
+    def get_ext_filename(self, name: str) -> str:
+        """Python 3.15 would add the platform to the suffix, and older versions do not import such a file."""
+        return os.path.join(*name.split(".")) + ".abi3.so"
+
     def build_extension(self, extension: Extension) -> None:
         tree = Path(self.build_temp).resolve()
         environment = os.environ | {"CFLAGS": f"-O2 {os.environ.get('CFLAGS', '')}"}

@@ -70,10 +70,10 @@ def repository(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def from_archive(repository, tmp_path_factory):
-    """An environment with the newest setuptools, which has installed the source archive."""
+    """An environment with the newest Python and setuptools, which has installed the source archive."""
     run("/usr/bin/python3", "-m", "build", "--sdist", "--no-isolation", cwd=repository)
     archive = next((repository / "dist").glob("*.tar.gz"))
-    return install(conda("3.14"), tmp_path_factory.mktemp("archive"), "--no-index", "--no-build-isolation", archive)
+    return install(conda("3.15"), tmp_path_factory.mktemp("archive"), "--no-index", "--no-build-isolation", archive)
 
 
 @pytest.fixture
@@ -102,10 +102,11 @@ def test_debians_python_installs_from_a_git_url(repository, tmp_path):
     install("/usr/bin/python3", tmp_path, *DEBIAN_WHEELS, f"git+file://{repository}")
 
 
-def test_the_newest_setuptools_and_pydantic_work_with_the_source_archive(from_archive):
-    run_tests(from_archive, "values", "classes", "discovery")
-    run(from_archive, "-c", PYDANTIC, cwd=from_archive.parent)
+def test_the_newest_pydantic_works_with_the_same_wheel(wheel, tmp_path):
+    python = install(conda("3.14"), tmp_path, "--no-index", wheel)
+    run_tests(python, "values", "classes", "discovery")
+    run(python, "-c", PYDANTIC, cwd=python.parent)
 
 
-def test_the_newest_python_passes_the_tests_with_the_same_wheel(wheel, tmp_path):
-    run_tests(install(conda("3.15"), tmp_path, "--no-index", wheel), "calls", "process", "discovery")
+def test_the_newest_python_passes_the_tests_with_the_source_archive(from_archive):
+    run_tests(from_archive, "calls", "process", "discovery")
