@@ -50,7 +50,8 @@ set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Every object may end up in libfairlead.so, and is compiled once.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
-if(PROJECT_IS_TOP_LEVEL AND NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR)
+# A newer compiler's warning must not stop a user. Developers' presets check invariants; for ./build, see tools/check/compilers.
+if(FL_CHECK_INVARIANTS AND PROJECT_IS_TOP_LEVEL AND NOT DEFINED CMAKE_COMPILE_WARNING_AS_ERROR)
     set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
 endif()
 if(NOT PROJECT_IS_TOP_LEVEL)
@@ -310,11 +311,15 @@ if(NOT FL_LIBRARY_ONLY AND FL_WASM_CLANG AND FL_WASM_LD)
     file(GLOB wasm_sources CONFIGURE_DEPENDS src/core/*.c src/scenario/*.c src/logcheck/*.c src/playground/*.c)
     file(GLOB wasm_headers CONFIGURE_DEPENDS include/fairlead/raft.h include/fairlead/event.h src/core/*.h src/scenario/*.h
          src/logcheck/*.h src/logcheck/*.inc src/playground/*.h)
+    set(wasm_strictness "")
+    if(CMAKE_COMPILE_WARNING_AS_ERROR)
+        set(wasm_strictness -Werror)
+    endif()
     set(FL_WASM_FILE ${PROJECT_BINARY_DIR}/web/core.wasm)
     file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/web)
     add_custom_command(OUTPUT ${FL_WASM_FILE} DEPENDS ${wasm_sources} ${wasm_headers} VERBATIM
         COMMAND ${FL_WASM_CLANG} --target=wasm32 -std=c11 -Oz -flto -ffreestanding -fno-builtin -nostdlib -mbulk-memory
-                -Wall -Wextra -Werror -I${PROJECT_SOURCE_DIR}/include -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=
+                -Wall -Wextra ${wasm_strictness} -I${PROJECT_SOURCE_DIR}/include -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=
                 -Wl,--no-entry,--stack-first,--strip-all,--max-memory=536870912 -Wl,-z,stack-size=131072
                 -o ${FL_WASM_FILE} ${wasm_sources}
         COMMENT "Linking the playground web/core.wasm")
