@@ -359,9 +359,11 @@ static void send_ahead(struct fl_node *node, struct fl__slot *slot, const struct
 /* In its turn behind entries a heartbeat also shows whether they were lost, and where a log parts. */
 static void send_heartbeat(struct fl_node *node, struct fl__slot *slot, const struct fl_message *message)
 {
-    if (fl__channel_is_busy(slot->channel) ||
-        fl__channel_is_slow(slot->channel, node->now, node->options.heartbeat_us)) {
+    const bool is_slow = fl__channel_is_slow(slot->channel, node->now, node->options.heartbeat_us);
+    if (is_slow || fl__channel_is_busy(slot->channel)) {
         send_ahead(node, slot, message);
+        if (is_slow && slot->replica->heartbeat_at > slot->channel->send_began)
+            return; /* One heartbeat waits behind the entries already. */
         if (node->now - slot->replica->heartbeat_at < node->options.heartbeat_us)
             return; /* Of those that confirm reads there may be thousands a second. */
     }
@@ -391,6 +393,45 @@ static bool drop_repetition(const struct fl_node *node, struct fl__channel *chan
     return false;
 }
 
+#define SEARCH_MAX ((size_t)64 << 10) /* Bytes of control frames. A longer queue is not searched. */
+
+/* Whether the frame says all that an earlier one of its type has said. A meta begins with the type. */
+static bool is_cumulative(const struct fl__frame *frame)
+{
+    return frame->kind == FL__FRAME_MESSAGE &&
+           (frame->meta[0] == FL_MSG_APPEND || frame->meta[0] == FL_MSG_READ ||
+            frame->meta[0] == FL_MSG_READ_REPLY);
+}
+
+/* During a slow send, the newest heartbeat, read request or read reply takes the place of the one that waits.
+ * Otherwise each send would be longer than the one before, as soon as these messages and the entries exceed
+ * the group's share of the link. A message overtakes only frames of these three types. */
+static void replace_outdated(const struct fl_node *node, struct fl__channel *channel, size_t begin)
+{
+    struct fl__buffer *control = &channel->control[channel->filling_control];
+    const size_t size = control->size - begin;
+    struct fl__frame newest, frame;
+    uint8_t *outdated = NULL;
+    if (!fl__channel_is_slow(channel, node->now, node->options.heartbeat_us) || size == 0 ||
+        begin > SEARCH_MAX)
+        return;
+    if (fl__frame_open(control->data + begin, size, &newest) != FL_OK || !is_cumulative(&newest))
+        return;
+    for (size_t at = 0, length; at < begin; at += length) {
+        if (fl__frame_size(control->data + at, begin - at, begin - at, &length) != FL_OK ||
+            fl__frame_open(control->data + at, length, &frame) != FL_OK)
+            return;
+        if (!is_cumulative(&frame))
+            outdated = NULL;
+        else if (length == size && frame.meta[0] == newest.meta[0])
+            outdated = control->data + at;
+    }
+    if (outdated) {
+        memcpy(outdated, control->data + begin, size);
+        control->size = begin;
+    }
+}
+
 static void send_without_entries(struct fl_node *node, struct fl__slot *slot,
                                  const struct fl_message *message)
 {
@@ -400,6 +441,7 @@ static void send_without_entries(struct fl_node *node, struct fl__slot *slot,
     bool is_new = message->type == FL_MSG_CAMPAIGN || message->type == FL_MSG_SNAPSHOT;
     if (is_new && slot->channel->protocol < FL__PROTOCOL_PARTS)
         return; /* It would take that for nonsense. */
+    const size_t begin = slot->channel->control[slot->channel->filling_control].size;
     /* What the leader's clock says: a read's moment; and with heartbeats, so that others keep it. */
     if (message->type == FL_MSG_READ_REPLY || message->type == FL_MSG_APPEND) {
         struct fl_message stamped = *message;
@@ -408,10 +450,11 @@ static void send_without_entries(struct fl_node *node, struct fl__slot *slot,
             send_heartbeat(node, slot, &stamped);
         else
             fl__slot_send_message(slot, &stamped, NULL, 0);
-        return;
+    } else {
+        fl__clock_sync_tell(node, slot, message);
+        fl__slot_send_message(slot, message, NULL, 0);
     }
-    fl__clock_sync_tell(node, slot, message);
-    fl__slot_send_message(slot, message, NULL, 0);
+    replace_outdated(node, slot->channel, begin);
     if (message->type == FL_MSG_SNAPSHOT) /* Behind the message, which tells the term. */
         slot->replica->wants_offer = slot->replica->repair_has_snapshot = true;
 }

@@ -147,6 +147,29 @@ TEST(test_requests_for_leases_do_not_pile_up_before_the_heartbeats)
     assert_int_equal(measure(&burst, burst.groups).elections, 0);
 }
 
+/* One reply for each read would take four times the group's share of the link. */
+TEST(test_the_replies_to_a_followers_reads_do_not_pile_up_on_a_full_link)
+{
+    enum { READS = 1200, PER_SECOND = 100 };
+    const struct burst burst = {.groups = 31, .commands = 30, .command_size = 100000, .link_rate = 100000};
+    struct group_set *set = start(&burst, 0);
+    struct fl_request *requests = propose(set, &burst, burst.commands);
+    struct fl_request *reads = fl__memory_take(READS * sizeof *reads);
+    struct set_member *member = &set->processes[1].members[burst.commands];
+    for (uint32_t k = 0; k < READS; k++) {
+        assert_int_equal(fl_node_read(member->node, &reads[k]), FL_OK);
+        fl__world_advance(set->world, SET_SECOND / PER_SECOND);
+        assert_int_equal(member->outcome, FL_OK); /* No read has timed out. */
+    }
+    assert_int_equal(count_acknowledged(set, burst.commands), 0); /* The link is still full. */
+    member->outcome = FL_EUNAVAILABLE;
+    fl__world_advance(set->world, SET_SECOND);
+    assert_int_equal(member->outcome, FL_OK); /* The last reads are answered too. */
+    set_destroy(set);
+    free(reads);
+    free(requests);
+}
+
 TEST(test_a_closed_leader_is_replaced_in_time_while_all_links_are_full)
 {
     const struct burst burst = {.groups = 30,
