@@ -21,3 +21,8 @@ uint64_t fl__node_disk_free(struct fl_node *node)
     const uint64_t size = fl__free_space_poll(node);
     return size == FL__FREE_SPACE_UNKNOWN ? 0 : size > 0 ? size : 1;
 }
+
+void fl__node_set_script_hash(struct fl_node *node, uint32_t hash)
+{
+    node->machine_report.script_hash = hash;
+}

@@ -1,4 +1,4 @@
-/* observe.h - what src/admin reads of a node besides the public interface. */
+/* observe.h - what src/admin uses of a node besides the public interface. */
 #ifndef FL_HOST_OBSERVE_H
 #define FL_HOST_OBSERVE_H
 
@@ -16,5 +16,7 @@ struct fl__node_facts {
 struct fl__node_facts fl__node_facts(const struct fl_node *node);
 /* The free bytes on its disk as last measured, at least 1; 0: not known. Begins the next measurement. */
 uint64_t fl__node_disk_free(struct fl_node *node);
+/* Before the node's engine runs: see struct fl__machine_report. */
+void fl__node_set_script_hash(struct fl_node *node, uint32_t hash);
 
 #endif

@@ -13,6 +13,11 @@ static void node_create_admin(struct fl_node *node, struct fl_io *io, const stru
     assert_true(fl__events_init(&node->admin.events, 1024));
 }
 
+void fl__node_set_script_hash(struct fl_node *node, uint32_t hash)
+{
+    (void)node, (void)hash;
+}
+
 struct fl__node_facts fl__node_facts(const struct fl_node *node)
 {
     return (struct fl__node_facts){

@@ -2,7 +2,6 @@
 #include "admin/state/admin.h"
 
 #include "admin/state/errors.h"
-#include "host/node/host.h"
 #include "host/observe.h"
 
 struct fl__admin *fl__admin_of(const struct fl_node *node)
@@ -12,7 +11,7 @@ struct fl__admin *fl__admin_of(const struct fl_node *node)
 
 void fl__admin_set_script_hash(struct fl__admin *admin, uint32_t hash)
 {
-    admin->node->machine_report.script_hash = hash;
+    fl__node_set_script_hash(admin->node, hash);
 }
 
 struct fl__error_source fl__admin_error_source(const struct fl__admin *admin)

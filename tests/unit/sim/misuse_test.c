@@ -369,7 +369,8 @@ TEST(test_each_function_takes_null_a_second_call_and_the_wrong_time)
 
 static void assert_has_row(char *line)
 {
-    char *name = strchr(line, '(');
+    const bool has_attribute = strncmp(line, "FL__ATTRIBUTE(", strlen("FL__ATTRIBUTE(")) == 0;
+    char *name = has_attribute ? NULL : strchr(line, '('); /* fl_panic() never returns. */
     if (!isalpha((unsigned char)line[0]) || !name)
         return;
     *name = '\0';
