@@ -163,7 +163,8 @@ async function buildsDiffer(site) {
   await site.join('n4');
   await site.awaitLine('n4', /was not added to the cluster: .*Lua scripts differently/);
   const refusal = await site.expect(1, /FL2013[^]*leave n4 with other data/, 'member', 'add', 'n4', site.peer('n4'));
-  await site.healthy(4060);
+  await site.expect(1, /FL2005/, 'member', 'replace', 'n3', 'n4', site.peer('n4')); // That danger is named first.
+  assert.doesNotMatch(await site.paste(refusal, 'doctor'), /FL4060/);
   await site.paste(refusal, 'member add n4');
   for (const name of ['n1', 'n2', 'n3']) await site.awaitLine(name, /Lua scripts differently from n4 .*0000abcd there/);
   await site.awaitLine('n4', /Lua scripts differently from n1 /);

@@ -25,7 +25,7 @@ void fl__rules_scripts(const struct fl__exam *exam, struct fl__findings *out)
             fl__finding_say(
                 out, "now", "%s has the script hash %08" PRIx64 "%s", fl__view_name(view), view->script_hash,
                 view->script_hash == FL__KNOWN_ANSWERS_STANDARD ? ", that of the standard build" : "");
-    fl__finding_say(out, "do", "keep the majority's results of earlier scripts: %s snapshot%s", exam->program,
+    fl__finding_say(out, "do", "let the nodes compare their data: %s snapshot%s", exam->program,
                     exam->options);
-    fl__finding_say(out, "then", "give all nodes the same build, one at a time: docs/server/installing.md");
+    fl__finding_say(out, "then", "give the minority the majority's build: docs/server/installing.md");
 }

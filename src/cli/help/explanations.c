@@ -707,8 +707,8 @@ static const struct fl_explanation pages[] = {
      "The nodes have different hashes for a script with known answers. Every node runs each script, so some scripts "
      "leave them with different data, and an acknowledged write can be missing on the majority. The cluster goes on serving.",
      "Their builds have different processors, compilers or Lua libraries.",
-     "Take a snapshot, so that no node runs old scripts again. Then give all nodes the same build, one at a time: "
-     "docs/server/installing.md."},
+     "Take a snapshot, at which a node with other data than the majority replaces its data. Then give the minority "
+     "the majority's build. To change the majority's build, restore a backup: docs/server/installing.md."},
     {FL__CODE_NOT_CHECKED, "hint", "a node is up, but the command cannot reach its address",
      "The cluster hears from this node, but the command cannot reach its Redis port. Another member forwards the "
      "command's requests to it. If one of the two runs an older version, that fails: then the node's disk, memory, "

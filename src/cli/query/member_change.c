@@ -321,8 +321,12 @@ static void say_facts(const struct fl__survey *survey, const struct fl__membersh
         fl__say_fact("do", "fairlead upgrade check%s", options);
         return;
     case FL_CHANGE_SCRIPTS:
-        fl__say_fact("now", "a script could leave %s with other data than the members have", outcome->member);
-        fl__say_fact("do", "start it with the build that the members run: docs/server/installing.md");
+        fl__say_fact("now", "a script could leave %s with other data than the leader has", outcome->member);
+        fl__say_fact("do", "start it with the leader's build: docs/server/installing.md");
+        fl__say_fact(
+            "or",
+            "if the leader's build differs from the other members', move the leadership first: fairlead doctor%s",
+            options);
         say_forced("or", *change, options);
         return;
     case FL_CHANGE_NOT_REFUSED:

@@ -247,9 +247,6 @@ static enum fl__verdict check_answer(const struct fl_node *node, const struct fl
         return refuse(request, FL_CHANGE_VERSION, hello->name);
     if (hello->founded && !fl__roster_find(now, hello->incarnation))
         return refuse(request, FL_CHANGE_USED, hello->name);
-    if (fl__script_hashes_differ(hello->script_hash, node->machine_report.script_hash) &&
-        !request->is_forced && !fl__roster_find(now, hello->incarnation))
-        return refuse(request, FL_CHANGE_SCRIPTS, hello->name);
     return FL__VERDICT_BEGINS;
 }
 
@@ -417,5 +414,13 @@ enum fl__verdict fl__change_check(struct fl_node *node, const struct fl__roster 
     request->outcome = (struct fl_change_outcome){.result = FL_OK, .index = now->index};
     enum fl__verdict verdict = request->what == FL_CHANGE_REMOVE ? plan_removal(now, request, next)
                                                                  : plan_arrival(node, now, request, next);
-    return verdict == FL__VERDICT_BEGINS ? check_safety(node, now, request, next) : verdict;
+    if (verdict == FL__VERDICT_BEGINS)
+        verdict = check_safety(node, now, request, next);
+    /* This refusal comes last: its advice to force the change must not hide another danger. */
+    const struct fl__probe *probe = request->probe;
+    if (verdict == FL__VERDICT_BEGINS && !request->is_forced && probe && probe->is_answered &&
+        !fl__roster_find(now, probe->hello.incarnation) &&
+        fl__script_hashes_differ(probe->hello.script_hash, node->machine_report.script_hash))
+        return refuse(request, FL_CHANGE_SCRIPTS, probe->hello.name);
+    return verdict;
 }
