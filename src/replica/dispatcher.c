@@ -567,7 +567,8 @@ static bool is_stalled(const struct fl__dispatcher *dispatcher)
            (!dispatcher->queries.is_visible && (outbox->local.first || outbox->waiting.first));
 }
 
-/* Whether a new entry could reach no follower before one of them has answered. */
+/* Whether a new entry could reach no follower before one of them has answered, and would be the first to wait
+ * for that. Otherwise an open pack would miss the message that takes the waiting entries. */
 static bool are_followers_batching(const struct fl_node *node)
 {
     struct fl_peer_status peer;
@@ -576,7 +577,7 @@ static bool are_followers_batching(const struct fl_node *node)
          node->raft && node->status.commit < node->status.last && fl_raft_peer(node->raft, k, &peer); k++) {
         if (peer.is_up && !peer.is_batching)
             return false;
-        is_any |= peer.is_batching;
+        is_any |= peer.is_batching && peer.next > node->status.last;
     }
     return is_any;
 }
