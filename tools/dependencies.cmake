@@ -92,9 +92,9 @@ if(lacking OR lacking_sources)
                "conda-forge has the programs and libraries. PKG_CONFIG_PATH names further places to look.\n")
     endif()
     if(lacking_sources)
-        string(APPEND text "The build could not get these sources:\n${lacking_sources}Put these files into a directory, and name it with "
-               "-DFL_SOURCES=DIRECTORY or the environment variable FL_SOURCES. On Debian, the packages liblua5.1-0-dev, "
-               "lua-cjson-dev, libcjson-dev and libinih-dev take their place.\n")
+        string(APPEND text "The build could not get these sources:\n${lacking_sources}Put these files into a directory, and give its absolute path with "
+               "-DFL_SOURCES=DIRECTORY. If that option was never given, the environment variable FL_SOURCES does the same. On Debian, the "
+               "packages liblua5.1-0-dev, lua-cjson-dev, libcjson-dev and libinih-dev take their place, with -DFL_FROM_SOURCE=OFF.\n")
     endif()
     if(needs_server)
         string(APPEND text "-DFL_LIBRARY_ONLY=ON builds the library alone, which needs only pkg-config, libuv and xxHash.")

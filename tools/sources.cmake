@@ -18,7 +18,7 @@ function(fl_source library)
     set(sums ${source_of_${library}})
     list(POP_FRONT sums name home)
     set(directory ${PROJECT_BINARY_DIR}/sources/${library})
-    set(archive ${PROJECT_BINARY_DIR}/sources/${name}.tar.gz)
+    set(archive ${PROJECT_BINARY_DIR}/sources/copy-of-${name}.tar.gz) # FL_SOURCES may name this directory.
     if(NOT EXISTS ${directory}/${name}.unpacked)
         set(place "${FL_SOURCES}")
         if(NOT place)
