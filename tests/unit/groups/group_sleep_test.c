@@ -260,8 +260,10 @@ TEST(test_a_read_of_a_sleeping_group_takes_few_messages)
     set->world->settings.on_send = count_frames;
     set->world->settings.on_send_context = &count;
     for (uint32_t k = 0; k < 2 * 2; k++) {
-        for (count = 0; count == 0;) /* The next periodic heartbeat is then far away. */
+        count = 0;
+        do /* The next periodic heartbeat is then far away. */
             fl__world_advance(set->world, STEP_US);
+        while (count == 0);
         fl__world_advance(set->world, k / 2 ? 2 * TIMEOUT_US : 2 * HEARTBEAT_US);
         count = 0;
         read_within(member_in(set, k % 2), AT_ONCE_US);
