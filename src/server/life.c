@@ -11,8 +11,8 @@
 #include <fairlead/placement.h>
 
 #include "keyspace/apply/apply.h"
+#include "keyspace/apply/known_answers.h"
 #include "keyspace/eviction/key_use.h"
-#include "keyspace/script/known_answers.h"
 #include "keyspace/script/sandbox_space.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/rights.h"

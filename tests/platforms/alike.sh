@@ -40,7 +40,7 @@ quietly sh tests/package/sources.sh "$PWD/build/archives"
 node tests/platforms/alike/calls.mjs >"$out/calls"
 answer debian env -DFL_LUA_INCLUDE=/usr/include/lua5.1 -DFL_LUA_LIBRARY="$(gcc -print-file-name=liblua5.1.a)" \
     -DFL_LUA_CJSON="$(gcc -print-file-name=liblua5.1-cjson.a)"
-standard=$(sed -n 's/^#define FL__KNOWN_ANSWERS_STANDARD 0x\(.*\)u/\1/p' src/keyspace/script/known_answers.h)
+standard=$(sed -n 's/^#define FL__KNOWN_ANSWERS_STANDARD 0x\(.*\)u/\1/p' src/keyspace/apply/known_answers.h)
 quietly grep -q "^known answers: $standard" "$out/debian/answers"
 [ $((100 * $(grep -c '^-' "$out/debian/answers"))) -lt "$(wc -l <"$out/debian/answers")" ] || {
     echo "FAILED: many of the scripts do not run to their end; see $out/debian/answers"

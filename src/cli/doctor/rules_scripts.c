@@ -1,7 +1,7 @@
 /* rules_scripts.c - the rule of `doctor` about builds that compute Lua scripts differently. */
 #include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
-#include "keyspace/script/known_answers.h"
+#include "keyspace/apply/known_answers.h"
 
 #include <inttypes.h>
 

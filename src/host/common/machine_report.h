@@ -53,7 +53,7 @@ struct fl__machine_report {
     void *watch_context;
     bool has_version;
     uint32_t version;     /* The application's. */
-    uint32_t script_hash; /* A server's: see keyspace/script/known_answers.h. 0: the machine is no server. */
+    uint32_t script_hash; /* A server's: see keyspace/apply/known_answers.h. 0: the machine is no server. */
     /* A sentence about a callback that fails, hangs or has crashed the process; empty: there is none. */
     char problem[FL__PROBLEM_TEXT_SIZE];
     fl_index snapshot_failed; /* The entry of the last save that failed; 0 after a later success. */

@@ -1,8 +1,8 @@
 /* apply.c - applies the commands on standard input (RESP) at the level that the argument names. It prints
  * a line for each, with the reply and the arguments. The first line has the hash of the known answers. */
 #include "keyspace/apply/apply.h"
+#include "keyspace/apply/known_answers.h"
 #include "keyspace/entry/payload.h"
-#include "keyspace/script/known_answers.h"
 #include "resp/reply.h"
 #include "server/state/command_table.h"
 

@@ -1,5 +1,5 @@
 /* known_answers_test.c - this build computes the script of known answers as the standard build does. */
-#include "keyspace/script/known_answers.h"
+#include "keyspace/apply/known_answers.h"
 #include "support/store_log.h"
 #include "support/test.h"
 

@@ -1,5 +1,5 @@
 /* known_answers.c - a script by which builds find out whether they run Lua alike: see known_answers.h. */
-#include "keyspace/script/known_answers.h"
+#include "keyspace/apply/known_answers.h"
 
 #include "keyspace/apply/apply.h"
 #include "keyspace/entry/levels.h"

@@ -3,8 +3,8 @@
  * Every node runs each script, and Lua is compiled by others. Another compiler, C library or processor may
  * convert a number differently, or call a function that tools/lua has not redirected. The hash of this
  * script's answers, and of the work that was counted for them, shows the known kinds of such differences. */
-#ifndef FL_KEYSPACE_SCRIPT_KNOWN_ANSWERS_H
-#define FL_KEYSPACE_SCRIPT_KNOWN_ANSWERS_H
+#ifndef FL_KEYSPACE_APPLY_KNOWN_ANSWERS_H
+#define FL_KEYSPACE_APPLY_KNOWN_ANSWERS_H
 
 #include <stdint.h>
 
