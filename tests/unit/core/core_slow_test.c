@@ -203,6 +203,21 @@ TEST(test_a_slow_replica_gives_up_the_pre_vote_of_a_rival_that_it_supports)
     single_release(&single);
 }
 
+/* Its rival and the deciding voter are slow, so that voter answers both at the same time in every term. */
+TEST(test_a_fast_replica_gives_up_the_pre_vote_of_a_rival_too)
+{
+    struct single single;
+    votes_start_as_served(&single, 4, TERM);
+    single_campaign(&single);
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 3, TERM + 1, true);
+    assert_true(grants_prevote(&single));
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 4, TERM + 1, true);
+    votes_check_role(&single, FL_PRECANDIDATE, TERM);
+    votes_answer(&single, FL_MSG_PREVOTE_REPLY, 3, TERM + 1, true);
+    votes_check_role(&single, FL_CANDIDATE, TERM + 1);
+    single_release(&single);
+}
+
 TEST(test_a_probe_holds_back_no_message_and_a_leader_ends_the_wait)
 {
     struct single single;
