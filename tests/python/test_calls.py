@@ -305,6 +305,7 @@ def test_a_member_that_has_waited_for_its_predecessor_replays_from_the_first_sta
 
     with ThreadPoolExecutor(1) as pool:
         with open_one(Priced, args=[9]) as store:
+            store.look(action(vars))  # A new member locks its directory only once it has created its cluster.
             successor = pool.submit(open_one, Priced, args=[20], open_timeout=PATIENCE)
             wait_for(lambda: "for a predecessor" in caplog.text)
             store.run(action(lambda self: self.add(self.price)))

@@ -7,11 +7,12 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
-mkdir -p bench bin build tools tests/package
+mkdir -p bench bin build tools tests/package tests/platforms
 (cd "$root/tools" && cp -r release-check seeds progress testing "$scratch/tools")
 for program in test tools/test tools/install-packages tools/install-conda-tools tools/tree tools/mutants tools/redis-suite \
     bench/costs.sh tools/core-conditions tools/platform tools/debian13 tests/package/deb.sh tests/package/static.sh \
-    tools/wheel tests/package/wheel.sh tools/release-files build/fairlead bin/make bin/apt-get bin/micromamba; do
+    tools/wheel tests/package/wheel.sh tools/release-files tests/platforms/alike.sh tests/package/without_debian.sh \
+    tools/cross-compile build/fairlead bin/make bin/apt-get bin/micromamba; do
     case $program in bin/* | build/*) ;; *) [ -f "$root/$program" ] || { echo "FAILED: there is no $program" && exit 1; } ;; esac
     cat >"$program" <<'END'
 #!/bin/sh
@@ -44,11 +45,14 @@ has() { # FILE PATTERN
     grep -q -- "$2" "$1" || fail "$1 lacks \"$2\""
 }
 
-ends_with "19 passed, 0 failed" 0
+ends_with "22 passed, 0 failed" 0
 has calls "^costs.sh "
 has calls "^debian13 user "
 has calls "^wheel.sh build/wheel "
 has calls "^release-files "
+has calls "^alike.sh "
+has calls "^without_debian.sh build/fairlead "
+has calls "^cross-compile "
 for suite in "plain --beyond-ci" "asan --beyond-ci" "proof --beyond-ci" fuzz; do
     has calls "^test $suite long=1"
 done
@@ -72,7 +76,7 @@ echo 'echo "skipped: this needs root"; exit 77' >ending-deb.sh
 echo 'echo "9 passed, 0 failed, 2 skipped"' >ending-test
 echo '[ "$1" != i386 ] || { echo "skipped: no such programs run here"; exit 77; }' >ending-platform
 REDIS_SOURCE=
-ends_with "11 passed, 0 failed, 8 skipped" 77
+ends_with "14 passed, 0 failed, 8 skipped" 77
 has said "^skipped  i386 .* no such programs run here"
 has said "^skipped  deb .* this needs root"
 has said "^skipped  tests .* 2 skipped"
@@ -80,7 +84,7 @@ has said "^skipped  redis .* REDIS_SOURCE"
 
 echo 'echo "a mutant survived"; exit 1' >ending-mutants
 echo 'exit 2' >ending-make
-ends_with "9 passed, 3 failed, 7 skipped" 1
+ends_with "12 passed, 3 failed, 7 skipped" 1
 has said "^failed   mutants"
 has said "^passed   campaign"
 has build/release-check/mutants.log "a mutant survived"
