@@ -189,7 +189,7 @@ static void give_up(struct fl__preparer *preparer)
     }
 }
 
-static bool is_due(const struct fl__preparer *preparer)
+static bool is_needed_soon(const struct fl__preparer *preparer)
 {
     return preparer->is_hurried || preparer->log_end > preparer->log_file_size / 2;
 }
@@ -198,7 +198,8 @@ static void fill(struct fl__preparer *preparer)
 {
     struct fl_io *io = preparer->io;
     const uint64_t left = preparer->next.size - preparer->filled, piece = fl__zeros_size(preparer->options);
-    const bool skips_zeros = piece == 0 || preparer->usual_write_size >= LARGE_WRITE || is_due(preparer);
+    const bool skips_zeros =
+        piece == 0 || preparer->usual_write_size >= LARGE_WRITE || is_needed_soon(preparer);
     preparer->filled += skips_zeros || left < piece ? left : piece;
     preparer->next.unwritten += skips_zeros ? left : 0;
     preparer->step = FILLING;
@@ -366,7 +367,7 @@ static void on_step(struct fl_io_op *op)
     } else if (preparer->step == PAUSING) {
         if (preparer->is_closing)
             close_file(preparer);
-        else if (preparer->is_log_busy && !is_due(preparer))
+        else if (preparer->is_log_busy && !is_needed_soon(preparer))
             pause(preparer);
         else
             fill(preparer);

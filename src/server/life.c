@@ -602,9 +602,9 @@ static int take_settings(struct fl_server *server, const struct fl_server_option
 }
 
 /* A limit of the process must stop the node here, and not in the first entry with a script. */
-static int reserve_sandbox(struct fl_server *server, struct fl_error_report *report)
+static int reserve_sandbox(struct fl__store *store, struct fl_error_report *report)
 {
-    const char *refusal = fl__sandbox_reserve(server->store);
+    const char *refusal = fl__sandbox_reserve(store);
     return refusal == NULL ? FL_OK : fail(report, FL_ENOMEM, "%s", refusal);
 }
 
@@ -612,11 +612,11 @@ static int reserve_sandbox(struct fl_server *server, struct fl_error_report *rep
 static int check_scripts(struct fl_server *server, struct fl_error_report *report)
 {
     struct fl__store *store = fl__store_create(&fl__commands, 0);
-    const char *refusal = store != NULL ? fl__sandbox_reserve(store) : NULL;
-    const uint32_t hash = store != NULL && refusal == NULL ? fl__known_answers_hash(store) : 0;
+    const int result = store != NULL ? reserve_sandbox(store, report) : FL_OK;
+    const uint32_t hash = store != NULL && result == FL_OK ? fl__known_answers_hash(store) : 0;
     fl__store_destroy(store);
     if (hash == 0)
-        return fail(report, FL_ENOMEM, "%s", refusal != NULL ? refusal : "memory could not be allocated");
+        return result != FL_OK ? result : fail(report, FL_ENOMEM, "memory could not be allocated");
     server->options.script_hash = hash;
     if (hash != FL__KNOWN_ANSWERS_STANDARD)
         fl__server_log(
@@ -705,7 +705,7 @@ int fl_server_listen(struct fl_server **out, struct fl_io *io, const struct fl_s
     if (result == FL_OK && options->script_hash == 0)
         result = check_scripts(server, report);
     if (result == FL_OK)
-        result = reserve_sandbox(server, report);
+        result = reserve_sandbox(server->store, report);
     if (result == FL_OK)
         result = start_listening(server, report);
     if (result < 0) {

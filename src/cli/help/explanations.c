@@ -329,7 +329,7 @@ static const struct fl_explanation pages[] = {
      "Every node runs each script, so the new node could get other data than the members. Nothing was changed.",
      "Its build has another processor, compiler or Lua than the leader's. At its start, each node runs a script with "
      "known answers; the members compare its hash.",
-     "Start the node with the build that the members run. If the cluster uses no scripts or functions, --force adds it."},
+     "Start the node with the build that the leader runs. If the cluster uses no scripts or functions, --force adds it."},
     /* What the doctor finds; the word is the one that such a finding begins with. */
     {FL__CODE_SILENT, "problem", "a node does not answer",
      "The node is a member of the cluster, but its Redis port did not answer in time. The others work as "

@@ -2,7 +2,9 @@
  *
  * Each node measures its own disk, and reports the result in its STATE frame. A sync that is still running
  * counts with the time that it has taken so far, so deadlines stretch during the first slow sync already. A
- * disk that makes no progress for much longer than its last sync took is *hung*, and stretches nothing. */
+ * disk that makes no progress for much longer than its last sync took is *hung*, and stretches nothing.
+ *
+ * The next sync replaces the measurement, and age does not: a disk that rests gives no news. */
 #ifndef FL_HOST_NODE_SYNC_TIME_H
 #define FL_HOST_NODE_SYNC_TIME_H
 
