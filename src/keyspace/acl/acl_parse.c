@@ -222,7 +222,7 @@ static bool is_too_much(const struct fl__acl_extent *extent)
     return extent->pair_count > PAIRS_MAX || extent->word_count > WORDS_MAX || extent->size > TEXT_SIZE_MAX;
 }
 
-/* Only nodes may add something to a hash: acl_file.h. */
+/* Only nodes may add something to a hash: file_record.h. */
 static bool is_node_rule(struct fl__bytes rule)
 {
     return rule.size > 1 + FL__SHA256_TEXT_SIZE && (rule.data[0] == '#' || rule.data[0] == '!');
