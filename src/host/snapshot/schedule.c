@@ -42,6 +42,7 @@
 #include "host/snapshot/scrub.h"
 #include "host/snapshot/send.h"
 #include "host/snapshot/skip.h"
+#include "host/snapshot/state_copy.h"
 #include "host/snapshot/tasks.h"
 
 #include <stdlib.h>
@@ -314,7 +315,8 @@ fl_time_us fl__snapshot_schedule_look(struct fl_node *node)
     fl__mismatch_look(node);
     fl__earlier(&at, fl__snapshot_repair_look(node));
     fl__earlier(&at, fl__resync_look(node));
-    fl__earlier(&at, fl__skip_look(node));
+    fl__skip_look(node);
+    fl__earlier(&at, fl__state_copy_look(node));
     maybe_ask_for_marker(node);
     fl__snapshot_request_look(node);
     fl__snapshot_repeat_look(node);

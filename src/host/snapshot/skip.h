@@ -1,14 +1,17 @@
 /* skip.h - gets a node past a fatal entry, in the way that an operator chooses: fl_node_skip().
  *
- * The node can try the entry again, or load the snapshot of a member that has applied it. Or the leader
- * appends a configuration by which all members skip the entry; replication/fatal.h follows that. */
-#ifndef FL_HOST_MEMBERS_SKIP_H
-#define FL_HOST_MEMBERS_SKIP_H
-
-#include <fairlead/raft.h>
+ *   FL_SKIP_RETRY       This node applies the entry once more.
+ *   FL_SKIP_COPY        This node loads the snapshot of a member that has applied the entry: state_copy.h.
+ *   FL_SKIP_ACCEPT      This node accepts that its build computes other results than callers got.
+ *   FL_SKIP_EVERYWHERE  The leader appends a configuration by which all members leave out the command.
+ *   FL_SKIP_FORCED      Likewise, with fewer conditions. skip_check.h has the conditions of both.
+ *
+ * replication/fatal.h stops a node before a fatal entry, and follows the skips in the log. */
+#ifndef FL_HOST_SNAPSHOT_SKIP_H
+#define FL_HOST_SNAPSHOT_SKIP_H
 
 struct fl_node;
 
-fl_time_us fl__skip_look(struct fl_node *node); /* Once a turn; returns when to come again. */
+void fl__skip_look(struct fl_node *node); /* Once a turn: the leader requests a snapshot after each skip. */
 
 #endif
