@@ -3,6 +3,7 @@
 
 #include "host/net/channel.h"
 #include "host/node/host.h"
+#include "host/node/peer_state.h"
 
 #define RESTART_LOOP_US ((fl_time_us)120000000)
 #define RESTART_MARGIN_US ((fl_time_us)10000000)
@@ -74,18 +75,15 @@ static bool is_fast(const struct fl_node *node, const struct fl__peer_state *sta
     return state->takes_part && state->health.sync_us < node->options.election_timeout_us / 2;
 }
 
+static bool is_peer_fast(const struct fl_node *node, const struct fl__slot *peer)
+{
+    return is_fast(node, &peer->state);
+}
+
 bool fl__ranking_is_too_slow(const struct fl_node *node, const struct fl__slot *slot)
 {
-    uint64_t are_fast[FL_MEMBERS_MAX + 1] = {0}; /* A node that is no member has the place after the last. */
-    if (is_fast(node, &slot->state))
-        return false;
-    are_fast[fl__roster_place(&node->roster, node->identity.incarnation)] =
-        is_fast(node, &node->transport.state);
-    for (const struct fl__slot *other = node->transport.slots;
-         other < node->transport.slots + node->transport.slot_count; other++)
-        if (other->used && other->is_up)
-            are_fast[fl__roster_place(&node->roster, other->member.id)] |= is_fast(node, &other->state);
-    return fl__roster_agree(&node->roster, are_fast) > 0;
+    return !is_peer_fast(node, slot) &&
+           fl__peer_state_has_majority(node, is_fast(node, &node->transport.state), is_peer_fast);
 }
 
 static int rank(const struct fl_node *node, const struct fl__slot *slot)

@@ -202,18 +202,29 @@ static bool stores_all(const struct fl__peer_state *state)
     return fl__peer_state_stores(state) && !state->is_room_final;
 }
 
-bool fl__peer_state_reaches_quorum(const struct fl_node *node)
+bool fl__peer_state_has_majority(const struct fl_node *node, bool counts_itself,
+                                 bool (*counts)(const struct fl_node *node, const struct fl__slot *peer))
 {
-    uint64_t is_reached[FL_MEMBERS_MAX + 1] = {
+    uint64_t are_counted[FL_MEMBERS_MAX + 1] = {
         0}; /* A node that is no member has the place after the last. */
-    is_reached[fl__roster_place(&node->roster, node->identity.incarnation)] =
-        stores_all(&node->transport.state);
+    are_counted[fl__roster_place(&node->roster, node->identity.incarnation)] = counts_itself;
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
-        if (slot->used && slot->is_up && stores_all(&slot->state))
-            is_reached[fl__roster_place(&node->roster, slot->member.id)] = 1;
+        if (slot->used && slot->is_up && counts(node, slot))
+            are_counted[fl__roster_place(&node->roster, slot->member.id)] = 1;
     }
-    return fl__roster_agree(&node->roster, is_reached) > 0;
+    return fl__roster_agree(&node->roster, are_counted) > 0;
+}
+
+static bool peer_stores_all(const struct fl_node *node, const struct fl__slot *peer)
+{
+    (void)node;
+    return stores_all(&peer->state);
+}
+
+bool fl__peer_state_reaches_quorum(const struct fl_node *node)
+{
+    return fl__peer_state_has_majority(node, stores_all(&node->transport.state), peer_stores_all);
 }
 
 /* A member that lacks committed entries needs its room for those, and does not count. If a majority is

@@ -14,6 +14,7 @@
 #include <fairlead/node.h>
 
 struct fl__peer_state;
+struct fl__slot;
 
 bool fl__peer_state_is_full(const struct fl_node *node);  /* This node's disk is nearly full. */
 bool fl__peer_state_can_lead(const struct fl_node *node); /* It has the space that a leader needs. */
@@ -31,6 +32,9 @@ bool fl__peer_state_cannot_fit(const struct fl_node *node, uint64_t size);
 bool fl__peer_state_others_are_full(const struct fl_node *node);
 /* The others alone are a majority with space on their disks. */
 bool fl__peer_state_others_have_space(const struct fl_node *node);
+/* Whether the connected peers that pass a test are a majority, together with this node if it counts. */
+bool fl__peer_state_has_majority(const struct fl_node *node, bool counts_itself,
+                                 bool (*counts)(const struct fl_node *node, const struct fl__slot *peer));
 /* This node and its connected peers have a majority of disks that are neither full nor hung. */
 bool fl__peer_state_reaches_quorum(const struct fl_node *node);
 bool fl__peer_state_stores(const struct fl__peer_state *state); /* Whether that member can store entries. */

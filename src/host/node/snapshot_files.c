@@ -26,6 +26,15 @@ struct fl__snapshot_id fl__snapshot_files_newest(const struct fl_node *node)
     return kept[0];
 }
 
+struct fl__snapshot_id fl__snapshot_files_offered(const struct fl_node *node)
+{
+    struct fl__snapshot_id kept[2];
+    fl__wal_snapshots(node->wal, kept);
+    const fl_index older = kept[1].index;
+    return kept[node->snapshots.is_on_disk && older > 0 && older >= node->owner.first &&
+                older >= fl__wal_compacted(node->wal)];
+}
+
 uint64_t fl__snapshot_files_state_size(const struct fl_node *node)
 {
     return node->snapshots.is_on_disk ? node->snapshots.on_disk.size : fl__snapshot_files_newest(node).size;

@@ -21,28 +21,20 @@ static bool is_cheaper(const struct fl_node *node, fl_index prev, fl_index last)
                                                                     margin;
 }
 
-/* Entries begin to flow at once, and have no rate limit. So a member that commits depend on gets those. */
-static bool commits_without(const struct fl_node *node, const struct fl__slot *member)
+static bool stores_entries(const struct fl_node *node, const struct fl__slot *slot)
 {
-    uint64_t stores[FL_MEMBERS_MAX + 1] = {0}; /* A node that is no member has the place after the last. */
-    stores[fl__roster_place(&node->roster, node->identity.incarnation)] = 1;
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        if (slot != member && slot->used && slot->is_up && fl__peer_state_stores(&slot->state) &&
-            slot->replica->choice.term != node->status.term)
-            stores[fl__roster_place(&node->roster, slot->member.id)] = 1;
-    }
-    return fl__roster_agree(&node->roster, stores) > 0;
+    return fl__peer_state_stores(&slot->state) && slot->replica->choice.term != node->status.term;
 }
 
-/* The subscribers of a member that loads a snapshot would miss their messages. */
+/* Entries begin to flow at once, and have no rate limit. So a member that commits depend on gets those. The
+ * subscribers of a member that loads a snapshot would miss their messages. */
 static bool can_send_state(const struct fl_node *node, const struct fl__slot *slot)
 {
     return node->snapshots.is_given && (!node->snapshots.is_on_disk || node->snapshots.on_disk.size != 0) &&
            fl__node_level(node) >= FL__LEVEL_SNAPSHOTS && fl__node_may(node, FL__SEND_STATE) &&
            !fl__fatal_is_void(node, fl__snapshot_files_newest(node).index) &&
            !slot->state.health.cannot_catch_up && !slot->replica->repeats_transfer && !slot->state.listens &&
-           commits_without(node, slot);
+           fl__peer_state_has_majority(node, true, stores_entries);
 }
 
 /* An old snapshot leaves much log to send, and does not tell the state's present size. So the leader takes a
@@ -50,12 +42,11 @@ static bool can_send_state(const struct fl_node *node, const struct fl__slot *sl
 static bool await_snapshot(struct fl_node *node, struct fl__slot *slot, fl_index prev)
 {
     struct fl__repair_choice *choice = &slot->replica->choice;
-    struct fl__snapshot_id kept[2];
-    fl__wal_snapshots(node->wal, kept);
-    const fl_index index = kept[node->snapshots.is_on_disk].index; /* As snapshot/send.c offers it. */
+    const fl_index index = fl__snapshot_files_offered(node).index;
+    const fl_index newest = fl__snapshot_files_newest(node).index;
     const bool is_old = index < choice->commit && slot->state.receiving == 0;
-    if (is_old && choice->asked_after <= kept[0].index) {
-        choice->asked_after = kept[0].index + 1;
+    if (is_old && choice->asked_after <= newest) {
+        choice->asked_after = newest + 1;
         choice->wants_marker = true;
     }
     if (is_old && node->now < choice->since + node->options.election_timeout_us)

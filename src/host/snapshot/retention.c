@@ -126,7 +126,7 @@ static void update_hold(struct fl_node *node, const struct fl__slot *slot, struc
     }
 }
 
-static bool is_log_short(const struct fl_node *node, uint64_t growth)
+static bool is_log_short_of_room(const struct fl_node *node, uint64_t growth)
 {
     return fl__wal_used(node->wal) + growth > node->options.log_size_max / 2 ||
            fl__wal_lacks_space(node->wal) || fl__wal_is_near_budget(node->wal);
@@ -146,7 +146,7 @@ static bool check_room(struct fl_node *node, const struct fl__log_hold *hold)
 {
     const uint64_t used = fl__wal_used(node->wal), written = fl__wal_written(node->wal) - hold->written;
     const uint64_t grown = written < used ? written : used, disk_free = fl__free_space_poll(node);
-    if (is_log_short(node, 0))
+    if (is_log_short_of_room(node, 0))
         return false;
     const bool has_room = has_disk_room(node, disk_free, grown);
     if (!has_room && disk_free != FL__FREE_SPACE_UNKNOWN)
@@ -199,7 +199,7 @@ static fl_index find_missing_log(struct fl_node *node)
     const fl_index reach = node->snapshots.is_noting ? node->status.last : kept[0].index;
     const fl_index stored = find_lowest_stored(node, reach);
     /* A retained log begins no file at a marker, so each snapshot may later hold on to one more file. */
-    if (stored == reach || is_log_short(node, 2 * fl__wal_next_size(node->wal)) ||
+    if (stored == reach || is_log_short_of_room(node, 2 * fl__wal_next_size(node->wal)) ||
         (node->share.budget && fl__log_budget_is_tight(&node->share.budget->logs)))
         return 0;
     const fl_index gone = fl__wal_compacted(node->wal), low = stored > gone ? stored : gone;

@@ -117,21 +117,10 @@ static bool is_withheld(const struct fl_node *node)
 
 /* ----------------------------------------------------------------------------------------------- offering */
 
-/* The newest snapshot. For an on-disk state it is the older head, if the log continues from it: a receiver's
- * state is more likely to cover that one. */
-static struct fl__snapshot_id find_offered(const struct fl_node *node)
-{
-    struct fl__snapshot_id kept[2];
-    fl__wal_snapshots(node->wal, kept);
-    const fl_index older = kept[1].index;
-    return kept[node->snapshots.is_on_disk && older > 0 && older >= node->owner.first &&
-                older >= fl__wal_compacted(node->wal)];
-}
-
 /* The file cannot be opened or read. If it is the one to offer, the members take another snapshot. */
 static void note_unreadable(struct sender *sender)
 {
-    if (sender->id.index == find_offered(sender->node).index)
+    if (sender->id.index == fl__snapshot_files_offered(sender->node).index)
         sender->node->snapshots.repair.wants_new = true;
 }
 
@@ -159,11 +148,11 @@ static bool is_outdated(const struct sender *sender)
            (peer.match < node->snapshots.told || peer.match < sender->slot->replica->choice.offered);
 }
 
-/* A member with a running transfer is offered the same snapshot again; any other one gets find_offered(). */
+/* A member with a running transfer is offered the same snapshot again; any other one gets the usual one. */
 static void prepare_offer(struct fl_node *node, struct fl__slot *slot)
 {
     struct sender *sender = sender_of(node, slot);
-    struct fl__snapshot_id newest = find_offered(node);
+    struct fl__snapshot_id newest = fl__snapshot_files_offered(node);
     slot->replica->wants_offer = false;
     if (!sender || newest.index == 0 || newest.index < node->owner.first || !slot->is_up ||
         slot->channel->protocol < FL__PROTOCOL_PARTS || is_withheld(node))
