@@ -71,7 +71,7 @@ static bool has_moved(const struct fl__survey *survey, const struct move *move)
 
 static bool has_slow_disk(const struct fl__view *view)
 {
-    return view->answers && fl__disk_delay_us(view) >= view->vitals.election_timeout_us / 2;
+    return view->answers && FL__IS_SLOW_WRITE(fl__disk_delay_us(view), view->vitals.election_timeout_us);
 }
 
 /* The leader then gives up after four election time-outs: see core/transfer.c. */

@@ -72,7 +72,7 @@ static bool restarts_in_loop(const struct fl_node *node, const struct fl__slot *
 
 static bool is_fast(const struct fl_node *node, const struct fl__peer_state *state)
 {
-    return state->takes_part && state->health.sync_us < node->options.election_timeout_us / 2;
+    return state->takes_part && !FL__IS_SLOW_WRITE(state->health.sync_us, node->options.election_timeout_us);
 }
 
 static bool is_peer_fast(const struct fl_node *node, const struct fl__slot *peer)

@@ -70,7 +70,7 @@ struct fl__fatal {
     bool has_logged_delay;
     fl_time_us retry_at; /* The halt ends by itself then. 0: it does not. */
     fl_index retried;    /* This process applies that entry despite its count. */
-    /* For skip.c: the node fetches another member's snapshot of this entry or a later one; 0: it does not. */
+    /* For state_copy.c: the node fetches another member's snapshot of this entry or a later one, if not 0. */
     fl_index copies_from;
     uint32_t attempts;
     fl_time_us next_at, request_at;

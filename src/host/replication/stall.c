@@ -88,7 +88,7 @@ static bool has_unsynced_log(const struct fl_node *node)
 static bool is_in_slow_sync(const struct fl_node *node)
 {
     const struct fl__disk_time disk = fl__wal_disk_time(node->wal);
-    return disk.is_waiting && disk.took_us >= node->options.election_timeout_us / 2 &&
+    return disk.is_waiting && FL__IS_SLOW_WRITE(disk.took_us, node->options.election_timeout_us) &&
            node->now < disk.began_at + 2 * disk.took_us;
 }
 

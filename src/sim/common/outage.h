@@ -5,7 +5,7 @@
  *   A6  No outage lasts longer than ten election time-outs, plus its delays.
  *   A7  After the first write, no outage with a leadership transfer lasts longer than eight, plus its delays.
  *
- * docs/guarantees.md lists the *delays*. Each has a *budget* per outage, which follows from the run's faults
+ * timers.md lists the *delays*. Each has a *budget* per outage, which follows from the run's faults
  * and from documented limits. The members' state decides only when a budget is spent, and never its size.
  * Bare cores and whole nodes share this check. */
 #ifndef FL_SIM_COMMON_OUTAGE_H

@@ -12,7 +12,7 @@
 #define ENTRY_TRIPS 4 /* One round trip finds a missing entry and one copies it, under each of two leaders. */
 #define NEW_ENTRIES 4 /* A leader's first entry, two of a membership change, and the write. */
 
-/* The limits of docs/guarantees.md. A wrong constant of the core must not raise its own budget. */
+/* The limits of docs/internals/timers.md. A wrong constant of the core must not raise its own budget. */
 #define STALL_LIMIT_TIMEOUTS 256
 #define TRANSFER_SYNCS 8
 #define DEFERRAL_PART 4

@@ -37,7 +37,7 @@
 #define STALL_TIMEOUTS_MAX 40
 #define WATCH_TIMEOUTS 25
 
-/* The limits of docs/guarantees.md, on a clock that is a tenth slow. The product's own constants are
+/* The limits of docs/internals/timers.md, on a clock that is a tenth slow. The product's constants are
  * not used, because a wrong one would raise its own budget. */
 #define SLOW_SECOND (FL__SECOND * 10 / 9)
 #define FULL_DISK_US ((5 + 10) * SLOW_SECOND)
