@@ -257,25 +257,33 @@ if(TARGET fairlead AND PROJECT_IS_TOP_LEVEL AND CMAKE_C_COMPILER_ID STREQUAL GNU
     set_property(SOURCE ${waiting_sources} APPEND PROPERTY COMPILE_OPTIONS -O1)
 endif()
 
-# The documents lead to what is installed beside them: examples, headers and each other. Where a link leads elsewhere in the
-# source tree, its text stays.
+# The documents lead to what is installed beside them: the changelog, examples, headers and each other. Where a link leads
+# elsewhere in the source tree, its text stays.
 set(documents_directory ${CMAKE_INSTALL_DATADIR}/doc/fairlead)
 file(RELATIVE_PATH headers /${documents_directory} /${CMAKE_INSTALL_INCLUDEDIR}/fairlead)
-file(GLOB documents RELATIVE ${PROJECT_SOURCE_DIR}/docs CONFIGURE_DEPENDS docs/*.md docs/*/*.md)
+file(GLOB documents RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS CHANGELOG.md docs/*.md docs/*/*.md examples/*.md)
 file(REMOVE_RECURSE ${PROJECT_BINARY_DIR}/documents)
 foreach(document ${documents})
-    file(READ docs/${document} text)
-    string(REGEX REPLACE "[^/]+/" "../" up ${document})
-    string(REGEX REPLACE "[^/]+$" "" up ${up}) # From the document's folder to docs.
-    string(REPLACE "](${up}../examples" "](${up}examples" text "${text}")
-    string(REPLACE "](${up}../include/fairlead/" "](${up}${headers}/" text "${text}")
-    string(REGEX REPLACE "\\[([^]]*)\\]\\((\\.\\./)*(bench|contrib|proof/|python/|src|tests|tools|web/|(learn/)?(en|zh)/|pictures|[A-Z]+\\.md)[^)]*\\)" "\\1"
-           text "${text}")
-    file(WRITE ${PROJECT_BINARY_DIR}/documents/${document} "${text}")
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS docs/${document})
+    file(READ ${document} text)
+    string(REGEX REPLACE "^docs/" "" installed ${document})
+    foreach(path document installed) # The way up from its folder, to the root and to the installed documents.
+        string(REGEX REPLACE "[^/]+/" "../" up_${path} ${${path}})
+        string(REGEX REPLACE "[^/]+$" "" up_${path} ${up_${path}})
+    endforeach()
+    string(REPLACE "](${up_document}docs/" "](${up_installed}" text "${text}")
+    string(REPLACE "](${up_document}examples" "](${up_installed}examples" text "${text}")
+    string(REPLACE "](${up_document}CHANGELOG.md" "](${up_installed}./CHANGELOG.md" text "${text}")
+    string(REPLACE "](${up_document}include/fairlead/" "](${up_installed}${headers}/" text "${text}")
+    set(source_folders "bench|contrib|proof/|python/|src|tests|tools|web/")
+    if(document MATCHES "^examples/") # It has a folder python of its own.
+        set(source_folders "\\.\\./(${source_folders})")
+    endif()
+    string(REGEX REPLACE "\\[([^]]*)\\]\\((\\.\\./)*(${source_folders}|(learn/)?(en|zh)/|pictures|[A-Z]+\\.md)[^)]*\\)" "\\1" text "${text}")
+    file(WRITE ${PROJECT_BINARY_DIR}/documents/${installed} "${text}")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${document})
 endforeach()
 install(DIRECTORY ${PROJECT_BINARY_DIR}/documents/ DESTINATION ${documents_directory})
-install(DIRECTORY examples DESTINATION ${documents_directory})
+install(DIRECTORY examples DESTINATION ${documents_directory} PATTERN *.md EXCLUDE)
 install(FILES NOTICE DESTINATION ${documents_directory})
 
 # The program writes its own manual and its own completion scripts.

@@ -27,7 +27,7 @@ mv "$scratch/first" "$scratch/moved"
 prefix=$scratch/moved
 for file in bin/fairlead include/fairlead/raft.h include/fairlead/io.h include/fairlead/node.h include/fairlead/inspect.h include/fairlead/backup.h include/fairlead/on_disk.h include/fairlead/groups.h include/fairlead/discovery.h include/fairlead/member.h include/fairlead/replica.h include/fairlead/placement.h include/fairlead/tls.h include/fairlead/event.h include/fairlead/sim.h \
     share/man/man1/fairlead.1 share/man/man3/libfairlead.3 share/man/man5/fairlead.conf.5 \
-    share/man/man7/fairlead-errors.7 share/doc/fairlead/NOTICE share/doc/fairlead/reference/events.md share/doc/fairlead/reference/scenarios.md \
+    share/man/man7/fairlead-errors.7 share/doc/fairlead/NOTICE share/doc/fairlead/CHANGELOG.md share/doc/fairlead/reference/events.md share/doc/fairlead/reference/scenarios.md \
     share/doc/fairlead/examples/counter.c share/doc/fairlead/examples/counter_sim.c share/doc/fairlead/examples/lease_sim.c share/doc/fairlead/examples/words.c \
     share/doc/fairlead/examples/threads.c share/doc/fairlead/examples/own_loop.c \
     share/doc/fairlead/examples/queue.c share/doc/fairlead/examples/bank_sim.c share/doc/fairlead/examples/replica_kv.c \
@@ -50,6 +50,8 @@ for document in $(find "$prefix/share/doc" -name '*.md'); do
         [ -e "$(dirname "$document")/$link" ] || fail "$document leads to $link, which is not installed"
     done
 done
+
+grep -q '](.*CHANGELOG.md)' "$prefix/share/doc/fairlead/server/upgrades.md" || fail "the steps of an upgrade do not lead to the changelog"
 
 wanted="the outcome is unknown, 1000 ms"
 cmake -S "$here" -B "$scratch/project" -DCMAKE_PREFIX_PATH="$prefix" >"$scratch/log" 2>&1 &&
