@@ -6,7 +6,7 @@ BUILD = cmake --build build -j$(JOBS)
 BENCHMARKS = $(addprefix bench-,timed counted server distance failover degraded polling tls types feed snapshot sqlite save library waiting python \
         releases groups members core memory repair lua work costs)
 .PHONY: all run figures test test-all unit seeds test-long asan tsan fuzz mutants proof check check-long bench $(BENCHMARKS) \
-        amalgamation optimized deb test-deb static test-static wheel install uninstall clean
+        site amalgamation optimized deb test-deb static test-static wheel install uninstall clean
 
 all: build/compile_commands.json
 	@$(BUILD)
@@ -78,6 +78,14 @@ install: all
 # Removes from there what `make install` puts there; give it the same PREFIX and DESTDIR.
 uninstall: all
 	@tools/uninstall build $(PREFIX)
+
+# The manual and the lessons as a web site, in build/site.
+site:
+	@tools/install-packages build site
+	@JOBS=$(JOBS) tools/progress "Building Fairlead" tools/tree release fairlead
+	@rm -rf build/site
+	@tools/site/build build/site
+	@echo "To read it at http://127.0.0.1:8000: python3 -m http.server --bind 127.0.0.1 --directory build/site"
 
 # The Raft core as one .c and one .h file, in build/amalgamation/fairlead.
 amalgamation:

@@ -2,7 +2,7 @@
 fl_build_fixture(everything 700 all unit-tests CI)
 
 # These read what was built. The others have the label `lint`, and CI runs them before it builds anything.
-set(after_build compilers configuration globals keyspace-symbols symbols terms)
+set(after_build compilers configuration globals keyspace-symbols site symbols terms)
 file(GLOB checks RELATIVE ${PROJECT_SOURCE_DIR}/tools/check LIST_DIRECTORIES FALSE CONFIGURE_DEPENDS tools/check/*)
 list(REMOVE_ITEM checks all linters source.py ${after_build})
 foreach(check ${after_build})

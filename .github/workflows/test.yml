@@ -60,6 +60,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
+      - run: tools/install-packages site
       - run: ./test deferred
       - run: make seeds
 

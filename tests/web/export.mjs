@@ -31,7 +31,7 @@ function plant(site, path, content) {
 }
 
 // It does not redirect /raft to /raft/, and knows no type of .wasm, .md, .txt and .json.
-async function serve(home, missing) {
+export async function serve(home, missing) {
   const server = createServer(({ url }, answer) => {
     const named = join(home, url.split('?')[0]);
     const path = existsSync(join(named, 'index.html')) ? join(named, 'index.html') : named;

@@ -18,6 +18,7 @@ if(NOT is_long)
         fl_browser_test("${name} in full" DEFERRED COST 45 ENVIRONMENT FL_TEST_LONG=1)
     endforeach()
 endif()
+fl_browser_test(site DEFERRED COST 45)
 fl_browser_test(live SLOW WAITS)
 fl_browser_test(first_visit WAITS)
 
