@@ -1,4 +1,4 @@
-# Publishes the lessons and the playground with GitHub Pages. docs/learn/README.md lists the settings that this needs.
+# Publishes the manual and the lessons with GitHub Pages. docs/learn/README.md lists the settings that this needs.
 name: pages
 
 on:
@@ -14,26 +14,25 @@ concurrency:
   cancel-in-progress: false # A deployment that has begun should finish.
 
 jobs:
-  export:
+  site:
     # Without the variable, each push would fail in a repository that has no Pages site.
     if: github.event_name == 'workflow_dispatch' || vars.PUBLISH_LESSONS == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     container:
-      image: debian:13
+      image: debian:12 # CI checks the site with this version's MkDocs.
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
       - run: tools/install-packages build
-      - run: tools/tree release fairlead
-      - run: build/fairlead learn --export build/site
+      - run: make site
       - uses: actions/upload-pages-artifact@v5
         with:
           path: build/site
 
   deploy:
-    needs: export
+    needs: site
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
