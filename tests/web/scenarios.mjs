@@ -72,7 +72,8 @@ async function checkScenario({ file, title }) {
     if (branch) await choose(tab, 'Branch', branch);
     assert.equal((await place(tab)).step, 0);
     await playToTheEnd();
-    if (name.startsWith('forgotten-')) assert.match(await complaint(tab), /Safety is broken/);
+    if (name.startsWith('forgotten-') && !/^promised\b/.test(branch))
+      assert.match(await complaint(tab), /Safety is broken/);
     else if (name !== 'figure-8-unsafe' && !/^direct\b|in one step/.test(branch))
       assert.equal(await complaint(tab), '');
   }
@@ -131,7 +132,7 @@ async function checkLesson(lesson, language) {
     for (const [, words] of text.replaceAll('\n', ' ').matchAll(/\[([^\]]+)\]\((?:scenario|step):[^)]+\)/g)) {
       await press(
         reader,
-        new RegExp(`^(?:▸ )?${words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/ +/g, '\\s+')}$`),
+        new RegExp(`^(?:▸\\s)?${words.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(/ +/g, '\\s+')}$`),
       );
       await settled(reader);
       assert.doesNotMatch(await complaint(reader), /step|步/);

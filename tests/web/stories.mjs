@@ -139,6 +139,7 @@ async function mustShowSubject(tab, words, { repair }, names) {
   for (const name of repair ? [repair.follower] : names) assert.ok(name in shown.terms, `no term of ${name}: ${words}`);
   for (const [, name, term] of words.matchAll(/\b(\w+) (?:leads|is in) term (\d+)/g))
     if (names.includes(name)) assert.equal(shown.terms[name], Number(term), words);
+  if (words.includes("won term 3 with B's vote")) assert.equal(shown.terms.B, 3, words);
   for (const value of words.match(/\b[a-z]=\d+/g) ?? [])
     assert.ok(shown.words.includes(value), `no ${value}: ${words}`);
   if (/\b(a|the|its) client\b/i.test(words)) assert.ok(shown.clients > 0, `no client: ${words}`);

@@ -86,7 +86,7 @@ static bool find_lesson(const char *lesson, char name[NAME_SIZE])
     if (lesson == NULL || name[0] != '\0')
         return true;
     fl__say_error(FL__CODE_USAGE, "there is no lesson or scenario \"%s\"", lesson);
-    fl__say_fact("want", "%s", names.lessons);
+    fl__say_fact("want", "%s, or a lesson's number", names.lessons);
     fl__say_fact("more", "%s", names.scenarios);
     return false;
 }
