@@ -79,6 +79,13 @@ export function keyed(parent, items, key, make, update) {
   parent.keyed = now;
 }
 
+// Whether a key presses an element that has the role of a button. The key does nothing else then.
+export function isPress(event) {
+  if (event.key !== 'Enter' && event.key !== ' ') return false;
+  event.preventDefault();
+  return true;
+}
+
 // Style that must be computed, through the CSSOM.
 export function place(element, properties) {
   for (const [name, value] of Object.entries(properties)) element.style.setProperty(name, value);

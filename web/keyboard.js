@@ -36,7 +36,7 @@ export function listen(page, { help }) {
 // What was clicked does not keep the keys: they go on with the story, as they do once another one was chosen. Who came
 // to a button by the keyboard stays there.
 function letGo({ type, target, detail }) {
-  const at = target instanceof Element ? target.closest(type === 'change' ? '.scenario' : 'button') : null;
+  const at = target instanceof Element ? target.closest(type === 'change' ? '.scenario' : 'button, .play-link') : null;
   if (type === 'change' || detail > 0) at?.blur();
 }
 

@@ -6,7 +6,7 @@
 // ['list', ordered, [blocks of an item, ...]], ['quote', blocks], ['code', language, text],
 // ['table', [spans, ...], [[spans, ...], ...]], ['rule']. A span is a string or ['strong' | 'em', spans],
 // ['code', text], ['link', target, spans].
-import { h } from './dom.js';
+import { h, isPress } from './dom.js';
 
 const FENCE = /^```\s*(\S*)/;
 const HEADING = /^(#{1,6})\s+(.*?)\s*#*$/;
@@ -220,8 +220,11 @@ function inline(content, link) {
 
 function anchor([, target, content], link) {
   const action = link(target);
-  if (typeof action === 'function')
-    return h('button', { type: 'button', class: 'play-link', onclick: action }, inline(content, link));
+  if (typeof action === 'function') {
+    // A <button> is always one box: it cannot wrap with its sentence, and a line can break before the next comma.
+    const events = { onclick: action, onkeydown: (event) => isPress(event) && action() };
+    return h('span', { role: 'button', tabindex: '0', class: 'play-link', ...events }, inline(content, link));
+  }
   if (action === null) return h('span', {}, inline(content, link));
   return h('a', { href: action }, inline(content, link));
 }

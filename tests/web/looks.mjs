@@ -121,7 +121,7 @@ for (const language of ['en', 'zh'])
 
 // Whether an element's middle is seen, and nothing before it.
 const isSeen = (element) => {
-  const { left, top, width, height } = element.getBoundingClientRect();
+  const { left, top, width, height } = element.getClientRects()[0]; // A link may have several lines.
   return element.contains(document.elementFromPoint(left + width / 2, top + height / 2));
 };
 
@@ -166,7 +166,8 @@ function measureReading() {
   const lines = Array.from({ length: innerHeight }, (_, y) => isAt('.lesson', card.left + card.width / 2, y));
   const digits = all('.matrix-frame .digit').map((digit) =>
     parseFloat(getComputedStyle(digit).fontSize) * digit.getScreenCTM().a);
-  const parts = all('.matrix .row .name, .ring .node .name, .pair-cell, .pair-way th, .voters .sum, .guide-words');
+  const parts = all('.matrix .row .name, .ring .node .name, .pair-cell, .pair-way th, .voters .sum, .guide-words')
+    .concat(all('.fact th'));
   const covered = parts.filter((part) => {
     const { left, top, width, height } = part.getBoundingClientRect();
     const home = part.closest('.work') ? '.work' : '.guide';
@@ -179,8 +180,20 @@ function measureReading() {
   };
 }
 
+// Runs in the page: the links whose punctuation stands on the next line.
+function partedLinks() {
+  const isParted = (link) => {
+    if (!/^[,.:;?，。：；？、]/.test(link.nextSibling?.data ?? '')) return false;
+    const mark = new Range();
+    mark.setStart(link.nextSibling, 0);
+    mark.setEnd(link.nextSibling, 1);
+    return mark.getBoundingClientRect().left < [...link.getClientRects()].at(-1).right - 1;
+  };
+  return [...document.querySelectorAll('.play-link')].filter(isParted).map((link) => link.textContent);
+}
+
 // With reduced motion, a step is shown at once.
-async function openPhone(width, height, language) {
+async function openStill(width, height, language) {
   const tab = await openTab(browser, { width, height, language, tools: false });
   await tab.emulateMediaFeatures([{ name: 'prefers-reduced-motion', value: 'reduce' }]);
   await tab.evaluateOnNewDocument(() => location.protocol === 'about:' || localStorage.removeItem('fairlead-tools'));
@@ -197,11 +210,13 @@ async function mustBeReadable(tab, when) {
 
 for (const [width, height, language] of [[375, 667, 'en'], [375, 667, 'zh'], [740, 360, 'en']])
   await check(`a lesson's text has half of ${width} x ${height}, beside the whole picture (${language})`, async () => {
-    const tab = await openPhone(width, height, language);
+    const tab = await openStill(width, height, language);
     for (const { id } of width < height ? shareOf(LESSONS, language === 'en' ? 0 : 1, 2) : LESSONS.slice(0, 1)) {
       await openPlayground(tab, server.site, id);
       await tab.waitForSelector('.lesson-nav');
       await mustBeReadable(tab, `${id}, on opening`);
+      assert.deepEqual(await tab.evaluate(partedLinks), [], id);
+      if (id === 'clients') assert.ok(await (await tab.$('.matrix-panel .legend')).isVisible(), 'the legend');
       const link = (await tab.$$('.lesson :is(p, li) .play-link')).at(-1);
       await link.evaluate((node) => node.scrollIntoView({ block: 'center' }));
       await tab.evaluate(() => scrollBy(0, -40)); // The margin at the end of the page is not text.
@@ -217,7 +232,7 @@ for (const [width, height, language] of [[375, 667, 'en'], [375, 667, 'zh'], [74
 
 for (const language of ['en', 'zh'])
   await check(`the logs of Figure 10 are legible at 375 x 667 (${language})`, async () => {
-    const tab = await openPhone(375, 667, language);
+    const tab = await openStill(375, 667, language);
     const mustBeLegible = async (when) => {
       await settled(tab);
       const { digit, covered } = await tab.evaluate(measureReading);
@@ -231,6 +246,21 @@ for (const language of ['en', 'zh'])
     await mustBeLegible('with two configurations');
     await tab.close();
   });
+
+await check('at 1366 x 768 Figures 8 and 10 are whole, and configurations have their names', async () => {
+  const tab = await openStill(1366, 768, 'en');
+  const follow = async (lesson, link, words) => {
+    await openPlayground(tab, server.site, lesson);
+    await (await find(tab, 'button', link)).press('Enter');
+    await tab.waitForSelector(`.guide:not(.tells) .guide-words::-p-text(${words})`);
+    assert.deepEqual((await tab.evaluate(measureReading)).covered, [], lesson);
+  };
+  await follow('repairing-inconsistent-logs', /\(d\)$/, 'all three vote');
+  await follow('membership-changes', /is refused$/, 'The same split');
+  const names = await tab.$$eval('.matrix .row:last-child .words', (all) => all.map((one) => one.textContent));
+  assert.deepEqual(names, ['', 'joint', 'new']);
+  await tab.close();
+});
 
 await check('axe-core finds nothing in Chinese, in the rules and in the list of keys', async () => {
   const tab = await openTab(browser, { language: 'zh' });

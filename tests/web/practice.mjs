@@ -295,6 +295,17 @@ await check('a wrong choice plays the scenario of a fixed question, and the righ
   await shows(tab, '.practice h2', 'question 1 of 4');
 });
 
+await check('on a telephone, the sentence does not cover the voters after a wrong answer', async () => {
+  await tab.goto(`${server.site}/learn#practice=membership-changes`);
+  await tab.setViewport({ width: 360, height: 640 });
+  await press(tab, 'The old one');
+  await shows(tab, '.voters', 'new voters');
+  const [voters, guide] = await Promise.all(['.voters', '.guide'].map(async (one) => (await tab.$(one)).boundingBox()));
+  await tab.setViewport({ width: 360, height: 740 });
+  assert.ok(voters.y + voters.height <= guide.y, `the voters end at ${voters.y + voters.height}`);
+  await press(tab, 'Back to the question');
+});
+
 await check('a lesson ends with its questions, and Leave returns to it and its tools', async () => {
   await tab.goto(`${server.site}/learn#leader-election`);
   await press(tab, 'All tools');

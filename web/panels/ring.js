@@ -7,7 +7,7 @@
 //
 // While somebody stands for election, an arrow says who gave it a vote, a dot within it that the vote has arrived; an
 // empty dot is one that it still needs.
-import { h, keyed, place, put, say, set, svg } from '../dom.js';
+import { h, isPress, keyed, place, put, say, set, svg } from '../dom.js';
 import { termClass } from './terms.js';
 
 const WIDTH = 460;
@@ -75,6 +75,7 @@ export function create(element, page) {
     });
     group.parts = {
       title: svg('title'),
+      halo: svg('circle', { class: 'halo' }),
       track: svg('circle', { class: 'track' }),
       arc: svg('circle', { class: 'arc' }),
       shape: svg('path', {}),
@@ -82,7 +83,6 @@ export function create(element, page) {
       term: svg('text', { class: 'digit', 'aria-hidden': 'true' }),
       role: svg('text', { class: 'role', 'aria-hidden': 'true' }),
       ballots: svg('g', { class: 'ballots' }),
-      halo: svg('circle', { class: 'halo' }),
     };
     group.append(...Object.values(group.parts));
     return group;
@@ -413,12 +413,6 @@ function markOf(message) {
 // Node names may be longer than a circle is wide.
 function short(name) {
   return name.length > 7 ? `${name.slice(0, 6)}…` : name;
-}
-
-function isPress(event) {
-  if (event.key !== 'Enter' && event.key !== ' ') return false;
-  event.preventDefault();
-  return true;
 }
 
 export function describeMessage(page, message) {
