@@ -23,9 +23,8 @@ void fl__refuse(struct fl__reader *reader, enum fl__sentence sentence, const str
     reader->refused_row = may_be_name ? NULL : reader->row;
     reader->refused_after = reader->row != NULL ? reader->row->last : 0;
     if (token != NULL)
-        memcpy(reader->quoted, token->word, sizeof reader->quoted);
-    if (token != NULL && token->kind != FL__WORD)
-        memcpy(reader->quoted, (char[]){token->sign, '\0'}, 2);
+        memcpy(reader->quoted, token->kind == FL__WORD ? token->word : (char[FL__TOKEN_SIZE]){token->sign},
+               FL__TOKEN_SIZE);
     reader->refusal = (struct fl__statement){sentence, {.word = fl_word_of(reader->quoted), .count = count}};
 }
 
@@ -62,12 +61,10 @@ void fl__claim_state(struct fl__reader *reader, struct fl_word text)
         const bool is_harmless = (fl__token_has_only(&label, STATE_PARTS) &&
                                   !fl__token_is(&label, "index lastindex last_index")) ||
                                  fl__token_is(&token, "0") || reader->has_first_index;
-        if (token.kind == FL__COLON)
-            continue;
-        if (is_harmless && label.kind == FL__WORD &&
+        if (token.kind != FL__COLON && is_harmless && label.kind == FL__WORD &&
             !fl__token_is(&label, FL__LOG_WORDS " " FL__SERVER_WORDS " followers"))
             fl__leave_out(reader, fl__text_of(&token));
-        label = token;
+        label = token.kind == FL__COLON ? label : token;
     }
 }
 
@@ -102,7 +99,7 @@ void fl__note_first_index(struct fl__reader *reader, uint64_t index)
     reader->logs->first_index = (uint32_t)index;
 }
 
-/* -------------------------------------------------------------------------------------------------- roles */
+/* -------------------------------------------------------------------------------------- roles and remarks */
 
 /* Whether a token can be the next part of a role. Brackets with a label or further brackets are entries. */
 static bool is_in_role(const struct fl__token *token, const struct fl__token *previous)
@@ -135,22 +132,6 @@ struct fl_word fl__take_role(struct fl_word *text)
     return role;
 }
 
-/* A single letter, or a word with a digit, may be a name. */
-static bool is_unknown_word(const struct fl__token *token)
-{
-    const struct fl_word word = fl_word_of(token->word);
-    return !fl__token_has_only(token, ROLE_PARTS) && word.length > (*word.start & 0x80 ? 3 : 1) &&
-           !fl__find_part(word, FL__DIGITS);
-}
-
-bool fl__is_clear_role(struct fl_word text)
-{
-    for (struct fl__token token; (token = fl__take_flat(&text)).kind != FL__END;)
-        if (is_unknown_word(&token))
-            return false;
-    return true;
-}
-
 bool fl__read_role(struct fl__reader *reader, uint32_t server, struct fl_word text)
 {
     const char *term_at = fl__find_part(text, "term 任期");
@@ -165,8 +146,8 @@ bool fl__read_role(struct fl__reader *reader, uint32_t server, struct fl_word te
         is_former |= is_known && fl__find_part(word, FORMER_PARTS) && !fl__find_part(word, "当前");
         if (!is_known && fl__token_has_number(&token, &number) && word.length <= 3)
             fl__claim(reader, fl__text_of(&token)); /* A name, as in "leader (S1)". */
-        else if (is_unknown_word(&token))
-            doubt = token;
+        else if (!is_known && word.length > (*word.start & 0x80 ? 3 : 1) && !fl__find_part(word, FL__DIGITS))
+            doubt = token; /* A single letter, or a word with a digit, may be a name. */
         if (term == 0 && term_at != NULL && text.start > term_at && is_known &&
             fl__token_has_number(&token, &term) && term - 1 < FL_LOGS_TERM_MAX)
             fl__claim(reader, fl__text_of(&token));
@@ -186,8 +167,7 @@ bool fl__read_role(struct fl__reader *reader, uint32_t server, struct fl_word te
 
 bool fl__leave_out_current_term(struct fl__reader *reader, struct fl_word text)
 {
-    struct fl_word rest = text;
-    struct fl_word inside = fl__take_token(&rest).inside;
+    struct fl_word rest = text, inside = fl__take_token(&rest).inside;
     uint32_t numbers = 0;
     for (struct fl__token token; (token = fl__take_value(&inside)).kind != FL__END;) {
         if (token.kind != FL__COLON && !fl__token_has_only(&token, CURRENT_TERM_PARTS))
@@ -216,6 +196,69 @@ static bool take_role_in_log(struct fl__reader *reader, uint32_t server, struct 
     return true;
 }
 
+static bool is_clear_role(struct fl_word text)
+{
+    const bool has_id = fl__has_digit(text) && !fl__find_part(text, "term 任期"); /* As in "leader is 2". */
+    bool is_clear = !has_id && fl__find_part(text, FL__LEADER_PARTS " (term (任期");
+    for (struct fl__token token; is_clear && (token = fl__take_flat(&text)).kind != FL__END;)
+        is_clear = token.kind != FL__WORD || fl__token_has_only(&token, ROLE_PARTS);
+    return is_clear;
+}
+
+static bool is_word(const struct fl__token *token)
+{
+    return (uint8_t)token->word[0] >= 'A' && (uint8_t)token->word[0] != 0xe2 && !fl__is_fields(token);
+}
+
+/* Whether no entry or row can hide in the text: each number follows a word, and only single blanks follow. */
+static bool is_prose(struct fl_word text, bool is_aside)
+{
+    bool has_number = false;
+    for (struct fl__token token, last = {0}; (token = fl__take_flat(&text)).kind != FL__END; last = token) {
+        const bool is_number = fl__has_digit(fl__text_of(&token)) && !is_word(&token);
+        has_number |= is_number;
+        is_aside |= token.sign == '(';
+        if (token.kind == FL__LINE_END || (is_number && !is_word(&last) && last.kind != FL__COLON) ||
+            (has_number && token.start > last.start + last.length + 1) ||
+            (token.kind == FL__OPEN && token.sign != '(') ||
+            (token.kind == FL__COLON && (!is_aside || fl__is_number(&last))))
+            return false;
+    }
+    return true;
+}
+
+/* A remark is prose after an arrow or a wide gap; or, without digits, after a closed list. "x3", "..." and
+ * "cmp 1" after "add 1" may be entries, and a remark about a snapshot may tell where the log begins. */
+struct fl_word fl__cut_remark(struct fl__reader *reader, struct fl_word *log)
+{
+    struct fl_word rest = *log;
+    struct fl__token token, last = fl__take_value(&rest);
+    const struct fl__token first = last.sign == '(' ? fl__peek_value(last.inside) : last;
+    const bool has_verbs = is_word(&first) && !fl__token_is(&first, "entry index idx " FL__TERM_WORDS);
+    while ((token = fl__take_value(&rest)).kind != FL__END) {
+        const struct fl__token word = token.sign == '(' ? fl__peek_value(token.inside) : token;
+        const struct fl_word remark = fl__between(last.start + last.length, log->start + log->length);
+        if (fl__token_is(&word, FL__EMPTY_WORDS " --"))
+            continue;
+        const bool has_arrow = token.arrow != 0 && !is_word(&last),
+                   is_wide = token.start - remark.start > 1 + (*remark.start != ' ') || *remark.start == '\t',
+                   is_entry = has_verbs || fl_word_is(fl_word_of(word.word), first.word),
+                   is_marked = reader->way < 2 && is_word(&word) && !is_entry &&
+                               (has_arrow || (is_wide && (uint8_t)word.word[1] >= 'A')),
+                   is_closed = last.kind == FL__GROUP && (last.sign != '(' || fl__has_digit(last.inside)) &&
+                               word.kind == FL__WORD && !fl__token_has_only(&word, ". … ‥ ⋯ ? \"") &&
+                               (reader->known.lines > 1 || !fl__has_separator(remark, FL__CELL_ENDS));
+        if ((is_marked || is_closed) && remark.length / 4 < FL__LINE_WIDTH && is_prose(remark, has_arrow) &&
+            (!fl__has_digit(remark) || (is_marked && !fl__find_part(remark, "snapshot compact 快照 压缩")))) {
+            log->length -= remark.length;
+            fl__leave_out(reader, remark);
+            return is_clear_role(remark) ? remark : (struct fl_word){0};
+        }
+        last = token;
+    }
+    return (struct fl_word){0};
+}
+
 /* -------------------------------------------------------------------------------------------- a whole log */
 
 /* How far a token is from the last one, in an entry that begins with `first`. `rest` follows the token. */
@@ -236,7 +279,7 @@ static enum fl__gap measure_gap(const struct fl__token *first, const struct fl__
          (follows_number ? token->sign == '(' : fl__find_key(token->inside, FL__TERM_WORDS).kind != FL__END)))
         return FL__GAP_NONE;
     if (token->kind == FL__WORD && follows_word && !fl__is_number(last) &&
-        (fl__has_arrow(last, token) || fl__token_is(last, FL__TERM_WORDS " " FL__INDEX_WORDS)))
+        (token->arrow == '<' || fl__token_is(last, FL__TERM_WORDS " " FL__INDEX_WORDS)))
         return FL__GAP_NONE;
     if (first->kind == FL__GROUP || fl__token_is(first, FL__EMPTY_WORDS) ||
         (token->kind == FL__GROUP && token->sign != '('))
@@ -267,9 +310,8 @@ static struct fl_word take_entry(struct fl__reader *reader, uint32_t server, str
         if (gap > reader->found.gap && gap < FL__GAP_LINE)
             reader->found.gap = gap;
         if (gap != FL__GAP_NONE &&
-            (reader->cuts_all || gap >= (reader->has_server_columns ? FL__GAP_LINE : reader->known.gap)))
+            (reader->way & 1 || gap >= (reader->has_server_columns ? FL__GAP_LINE : reader->known.gap)))
             return entry;
-        reader->has_joined |= gap != FL__GAP_NONE;
         *last = token;
         *text = rest;
     }
@@ -310,38 +352,34 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
             const bool is_number = fl__is_term(&token) && entry.length == token.length;
             if (fl__is_term(&token) && row->last > 0)
                 gaps |= before.kind == FL__SEPARATOR ? 2 : fl__is_term(&before) ? 1 : 0;
-            if (gaps == 3)
-                fl__refuse(reader, FL__SAY_MIXED, &token, 0);
             /* The last number in "1 1 (leader) 2" or "1:add 5" may belong to what stands before it. */
             if (is_number && row->last > 0 && !reader->has_server_columns &&
                 (before.kind == FL__END ||
                  (before.kind == FL__WORD && !fl__is_term(&before) && !(reader->ended >> server & 1))))
                 fl__refuse(reader, FL__SAY_STRAY_NUMBER, &token, 0);
+            reader->joins |= row->last == 0 ? 0 : token.arrow != 0 ? 1 : 2;
             if (is_empty(entry))
                 reader->ended |= 1u << server;
             else
                 fl__read_entry(reader, server, entry);
+            /* An arrow that is not one of a chain may stand between a log and what becomes of it. */
+            if (gaps == 3 || reader->joins == 3 || (reader->joins == 1 && reader->known.longest < 3))
+                fl__refuse(reader, FL__SAY_MIXED, &token, 0);
         }
     }
 }
 
-/* Whether the brackets are around a whole log, and not around its only entry. */
-static bool is_whole_log(const struct fl__reader *reader, const struct fl__token *group)
-{
-    struct fl_word rest = group->inside;
-    struct fl__token token;
-    if (group->sign == reader->known.bracket && fl__peek_value(rest).kind == FL__WORD)
-        return false;
-    do
-        token = fl__take_value(&rest);
-    while (fl__is_term(&token) || token.kind == FL__GROUP || token.kind == FL__COLON);
-    return token.kind == FL__END || group->sign == '[';
-}
-
+/* The brackets are around the whole log, or around its only entry. */
 void fl__read_group(struct fl__reader *reader, uint32_t server, const struct fl__token *group)
 {
-    reader->found.has_plain_row |= fl__peek_value(group->inside).kind != FL__END;
-    fl__read_entries(reader, server, is_whole_log(reader, group) ? group->inside : fl__text_of(group));
+    struct fl_word rest = group->inside;
+    struct fl__token token = fl__take_value(&rest);
+    const bool is_tuple = group->sign == reader->known.bracket && token.kind == FL__WORD;
+    reader->found.has_plain_row |= token.kind != FL__END;
+    while (fl__is_term(&token) || token.kind == FL__GROUP || token.kind == FL__COLON)
+        token = fl__take_value(&rest);
+    const bool is_whole = !is_tuple && (token.kind == FL__END || group->sign == '[');
+    fl__read_entries(reader, server, is_whole ? group->inside : fl__text_of(group));
 }
 
 void fl__read_log(struct fl__reader *reader, uint32_t server, struct fl_word text)
@@ -349,10 +387,9 @@ void fl__read_log(struct fl__reader *reader, uint32_t server, struct fl_word tex
     (void)take_role_in_log(reader, server, &text);
     struct fl_word rest = text;
     const struct fl__token first = fl__take_value(&rest), second = fl__peek_value(rest);
-    const size_t length = fl_word_of(first.word).length;
     const bool is_digits = fl__token_has_only(&first, "1 2 3 4 5 6 7 8 9") &&
                            (reader->has_other_columns || !fl__is_term(&second));
-    reader->found.has_digit_row |= is_digits && length >= 3;
+    reader->found.has_digit_row |= is_digits && fl_word_of(first.word).length >= 3;
     reader->found.has_plain_row |=
         !is_digits && first.kind != FL__END && !fl__token_is(&first, FL__EMPTY_WORDS);
     if (is_digits && reader->known.has_digit_row && !reader->known.has_plain_row) {

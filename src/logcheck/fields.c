@@ -62,8 +62,7 @@ static void take_number(struct tuple *tuple, const struct fl__token *token, cons
     tuple->next = UNKNOWN;
 }
 
-/* Whether a word has only numbers and labels, as "3", "t2", "i3t2" and "3.2" have. */
-static bool is_fields(const struct fl__token *token)
+bool fl__is_fields(const struct fl__token *token)
 {
     const struct fl_word word = fl_word_of(token->word);
     return fl__token_has_only(token, TERM_LABELS " " INDEX_LABELS " " FL__DIGITS " -> - . @ _ : ,") &&
@@ -91,8 +90,7 @@ static void add_command(struct tuple *tuple, const struct fl__token *token, cons
     tuple->shape.values |= is_first && is_value ? last_field(tuple) : 0;
     tuple->is_in_command = true;
     tuple->words++;
-    const bool is_key =
-        next->kind == FL__COLON || (token->inside.start != NULL && next->kind == FL__UNCLOSED);
+    const bool is_key = next->kind == FL__COLON || (token->inside.start != NULL && next->kind == FL__OPEN);
     tuple->is_unclear |= is_key && fl__token_is(token, FL__LOG_WORDS " count");
     tuple->is_unclear |= is_first && !is_value && fl__is_term(token); /* As in "1 2x2". */
     tuple->next = COMMAND;
@@ -107,13 +105,13 @@ static void add_command(struct tuple *tuple, const struct fl__token *token, cons
 static void add_word(struct tuple *tuple, const struct fl__token *token, const struct fl__token *last,
                      const struct fl__token *next, uint32_t depth)
 {
-    const bool follows_blank = last->kind == FL__WORD && !fl__has_arrow(last, token),
+    const bool follows_blank = last->kind == FL__WORD && token->arrow != '<',
                is_quoted = token->inside.start != NULL;
     uint64_t term, copies;
     /* Go prints a command and a term as "{add 1}". In "1 add 1 cmp", the second 1 may be a term too. */
     if (tuple->next == COMMAND && follows_blank &&
         (depth == 0 ? next->kind != FL__END
-                    : tuple->count == 1 && next->kind == FL__GROUP &&
+                    : tuple->count == 1 && next->kind == FL__CLOSE &&
                           (tuple->shape.bracket == '{' || tuple->words == 1)))
         tuple->next = UNKNOWN;
     /* After the term, the "t" in "cmd: set t 3" is a variable. */
@@ -122,8 +120,8 @@ static void add_word(struct tuple *tuple, const struct fl__token *token, const s
     if (fl__token_is(token, TERM_LABELS " " INDEX_LABELS) && !is_variable &&
         (next->kind == FL__COLON || fl__is_number(next))) {
         tuple->next = fl__token_is(token, TERM_LABELS) ? TERM : INDEX;
-    } else if (is_fields(token) && (tuple->next == COMMAND ? !fl__is_number(token) && !is_quoted
-                                                           : !is_quoted || token->word[0] != 'i')) {
+    } else if (fl__is_fields(token) && (tuple->next == COMMAND ? !fl__is_number(token) && !is_quoted
+                                                               : !is_quoted || token->word[0] != 'i')) {
         tuple->is_loose |= depth == 0 && tuple->shape.numbers != 0 && tuple->next == UNKNOWN &&
                            fl__is_number(token) && last->kind != FL__COLON && last->sign != '/';
         add_fields(tuple, token);
@@ -145,7 +143,7 @@ static struct tuple read_tuple(struct fl_word text)
     uint32_t own_depth = 1; /* Brackets further inside belong to a command. */
     if (first.kind == FL__GROUP) {
         tuple.shape.bracket = first.sign;
-    } else if (second.kind == FL__GROUP && !fl__is_number(&first) && !is_fields(&first)) {
+    } else if (second.kind == FL__GROUP && !fl__is_number(&first) && !fl__is_fields(&first)) {
         /* The word names a type or an entry, as in "Entry(1, x)" and "e3(t1)", or else a command. */
         own_depth = fl__token_has_only(&first, "logentry entry e " FL__DIGITS);
         tuple.shape = (struct fl__shape){.bracket = second.sign, .has_type = true};
@@ -162,8 +160,7 @@ static struct tuple read_tuple(struct fl_word text)
             tuple.next != UNKNOWN && last.kind == FL__COLON ? fl__take_value(&text) : fl__take_flat(&text);
         rest = text;
         const struct fl__token next = fl__take_flat(&rest);
-        const bool is_closing = token.kind == FL__GROUP && token.inside.start == NULL;
-        depth += (uint32_t)(token.kind == FL__UNCLOSED) - (is_closing && depth > 0);
+        depth += (uint32_t)(token.kind == FL__OPEN) - (token.kind == FL__CLOSE && depth > 0);
         tuple.is_unclear |= token.kind == FL__COLON && next.kind == FL__END;
         if (token.kind == FL__END)
             return tuple;
@@ -171,7 +168,7 @@ static struct tuple read_tuple(struct fl_word text)
             tuple.next =
                 depth > own_depth && tuple.next == UNKNOWN && tuple.is_in_command ? COMMAND : tuple.next;
             add_word(&tuple, &token, &last, &next, depth);
-        } else if (depth > own_depth || (token.kind == FL__GROUP && !is_closing)) {
+        } else if (depth > own_depth || token.kind == FL__GROUP) {
             if (token.kind != FL__COLON)
                 add_command(&tuple, &token, &next);
         } else if (token.kind != FL__COLON) {

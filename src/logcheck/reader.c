@@ -1,8 +1,7 @@
 /* reader.c - reads a typed text in several passes, checks its rows as a whole, and writes the refusal. */
 #include "reader.h"
 
-#define PASSES_MAX                                                                                           \
-    8 /* Each of these may take one: the lines, the brackets, the gaps, the fields, the columns. */
+#define PASSES_MAX 8 /* Each of these may take one: the lines, brackets, gaps, fields and columns. */
 #define STATE_PARTS "term index commit applied voted snapshot compact -from 任期 索引 快照"
 #define ROLE_WORDS "leader follower candidate learner 领导者 跟随者 候选者"
 #define NAME_PARTS FL__LEADER_PARTS " " ROLE_WORDS " new 候选 新 " FL__DIGITS
@@ -10,7 +9,7 @@
 /* A server without a name gets the first letter that is free. */
 static void name_the_rest(struct fl_logs *logs)
 {
-    for (struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++) {
+    for (struct fl_log_row *row = logs->rows; row < logs->rows + logs->count; row++)
         for (char letter = 'a'; row->name[0] == '\0'; letter++) {
             bool is_taken = false;
             for (uint32_t other = 0; other < logs->count; other++)
@@ -18,7 +17,6 @@ static void name_the_rest(struct fl_logs *logs)
             if (!is_taken)
                 row->name[0] = letter;
         }
-    }
 }
 
 /* Puts entries before those that were typed, so that the answers have the same indexes. A number without a
@@ -236,14 +234,14 @@ static void check_reading(struct fl__reader *reader, uint32_t chosen)
     }
 }
 
-static void read_text(struct fl__reader *reader, struct fl_word text, uint32_t term_field, bool cuts_all)
+static void read_text(struct fl__reader *reader, struct fl_word text, uint32_t term_field, int way)
 {
     reader->found = (struct fl__text_facts){0};
     for (int pass = 0; pass < PASSES_MAX; pass++) {
         const uint32_t chosen = term_field != 0 ? term_field : reader->found.term_field;
-        *reader = (struct fl__reader){
-            .logs = reader->logs, .text = text, .known = reader->found, .cuts_all = cuts_all};
+        *reader = (struct fl__reader){.logs = reader->logs, .text = text, .known = reader->found, .way = way};
         *reader->logs = (struct fl_logs){.first_index = 1};
+        reader->refusal.sentence = FL__SAY_NO_ROWS;
         reader->reading = fl__choose_reading(&reader->known, chosen);
         fl__read_lines(reader);
         check_whole(reader);
@@ -255,28 +253,26 @@ static void read_text(struct fl__reader *reader, struct fl_word text, uint32_t t
     fl__refuse(reader, FL__SAY_PAIRS, NULL, 0);
 }
 
-/* Entries end at the text's widest gaps, as in "1 add, 1 cmp". If that fails, they end at each gap. The
- * attempt that gets further is the one that is refused. */
+/* Entries end at the text's widest gaps, as in "1 add, 1 cmp", or else at each gap. If both fail, the text
+ * may have no remarks, as "1  add, 1  cmp". Of the first two attempts, the further one is refused. */
 static void try_gaps(struct fl__reader *reader, struct fl_word text, uint32_t term_field)
 {
-    read_text(reader, text, term_field, false);
-    const char *refused_at = reader->refused_at;
-    if (refused_at == NULL || !reader->has_joined || reader->logs->readings != 0)
-        return;
-    read_text(reader, text, term_field, true);
-    if (reader->refused_at != NULL && reader->refused_at < refused_at && reader->logs->readings == 0)
-        read_text(reader, text, term_field, false);
+    const char *ends[4];
+    for (int way = 0; way < 4; ends[way++] = reader->refused_at) {
+        read_text(reader, text, term_field, way);
+        if (reader->refused_at == NULL || reader->logs->readings != 0)
+            return;
+    }
+    read_text(reader, text, term_field, ends[1] >= ends[0]);
 }
 
 /* Offers only the readings that can be chosen. */
 static void try_readings(struct fl__reader *reader, struct fl_word text)
 {
     uint32_t readings = reader->logs->readings;
-    for (uint32_t k = 0; k < FL_LOGS_FIELDS_MAX; k++) {
-        if (readings >> k & 1) {
-            try_gaps(reader, text, k + 1);
-            readings &= ~((uint32_t)(reader->refused_at != NULL) << k);
-        }
+    for (uint32_t rest = readings; rest != 0; rest &= rest - 1) {
+        try_gaps(reader, text, (uint32_t)__builtin_ctz(rest) + 1);
+        readings &= ~((uint32_t)(reader->refused_at != NULL) << __builtin_ctz(rest));
     }
     try_gaps(reader, text, 0);
     reader->logs->readings = readings;
@@ -287,23 +283,22 @@ int fl_logs_read(struct fl_logs *logs, struct fl_word text, uint32_t term_field,
                  struct fl_scenario_result *refusal)
 {
     struct fl__reader reader = {.logs = logs};
+    char copy[FL_LOGS_INPUT_MAX];
     *logs = (struct fl_logs){0};
     if (text.length <= FL_LOGS_INPUT_MAX)
-        try_gaps(&reader, text, term_field);
-    if (logs->readings != 0)
-        try_readings(&reader, text);
-    if (text.length > FL_LOGS_INPUT_MAX)
+        try_gaps(&reader, fl__strip_margin(text, copy), term_field);
+    else
         reader.refusal = (struct fl__statement){FL__SAY_TOO_LONG, {.count = FL_LOGS_INPUT_MAX >> 10}};
-    else if (reader.refused_at == NULL)
-        reader.refusal.sentence = FL__SAY_NO_ROWS;
+    if (logs->readings != 0)
+        try_readings(&reader, reader.text);
+    memcpy(copy, text.start, reader.text.length); /* A refusal counts the lines as they were typed. */
+    name_the_rest(logs);
     if (reader.refused_at != NULL || logs->count == 0) {
-        name_the_rest(logs);
         write_refusal(&reader, language, refusal);
         return FL_EINVAL;
     }
     logs->leaders = fl__set_size(reader.leaders) == 1 ? reader.leaders : 0;
     logs->leader_term = logs->leaders != 0 ? logs->leader_term : 0;
-    name_the_rest(logs);
     fill_beginning(logs, reader.found.longest);
     return FL_OK;
 }

@@ -2,7 +2,7 @@
  *
  * Some forms can be told only from the whole text, such as which number of a pair is the term. So the text is
  * read several times. Each pass uses what the one before has learned, until one learns nothing new. Only that
- * pass refuses.
+ * pass refuses. All passes read a copy of the text, without the margin that its lines share.
  *
  * No number is dropped silently. Code that gives a piece of the text a meaning claims that piece, and a digit
  * that is neither claimed nor in a comment is refused. So a form that nobody foresaw ends in a refusal. */
@@ -16,21 +16,22 @@
 #define FL__CELL_ENDS ",;|\t" /* Between the cells of a table. */
 #define FL__TOKEN_SIZE 48
 
-enum fl__token_kind { FL__END, FL__LINE_END, FL__SEPARATOR, FL__COLON, FL__WORD, FL__GROUP, FL__UNCLOSED };
+enum fl__kind { FL__END, FL__LINE_END, FL__SEPARATOR, FL__COLON, FL__WORD, FL__GROUP, FL__OPEN, FL__CLOSE };
 
 struct fl__token {
-    enum fl__token_kind kind;
-    char sign;                 /* The separator, or the opening bracket. */
-    const char *start;         /* In the text, */
-    size_t length;             /* with quotes and brackets. */
-    struct fl_word inside;     /* Of a group. */
+    enum fl__kind kind;
+    char sign;             /* The separator, or the opening bracket. */
+    const char *start;     /* In the text, */
+    size_t length;         /* with quotes and brackets. */
+    struct fl_word inside; /* Of a group. */
+    char arrow;            /* Among the blanks before it: '<' if that may assign, as in "x←3"; '>'; or 0. */
     char word[FL__TOKEN_SIZE]; /* Full-width characters are ASCII here. A longer word is cut. */
 };
 
 /* Takes one character, and returns the ASCII character that it stands for; a letter of another script stays
  * what it is. *bytes is its UTF-8. */
 uint32_t fl__take_character(struct fl_word *text, struct fl_word *bytes);
-/* As fl__take_token(), but each bracket is a token: FL__UNCLOSED if it opens, and FL__GROUP if it closes. */
+/* As fl__take_token(), but each bracket is a token: FL__OPEN if it opens, and FL__CLOSE if it closes. */
 struct fl__token fl__take_flat(struct fl_word *text);
 /* Takes the next token. Brackets with all that is between them are one token, and so is a quoted text. */
 struct fl__token fl__take_token(struct fl_word *text);
@@ -60,12 +61,6 @@ static inline struct fl_word fl__between(const char *start, const char *end)
 static inline struct fl_word fl__text_of(const struct fl__token *token)
 {
     return (struct fl_word){token->start, token->length};
-}
-
-/* Whether the two words are such as those of "x←3". The arrow is no token. */
-static inline bool fl__has_arrow(const struct fl__token *left, const struct fl__token *right)
-{
-    return fl__find_part(fl__between(left->start, right->start), "←") != NULL;
 }
 
 static inline bool fl__is_number(const struct fl__token *token)
@@ -144,11 +139,10 @@ struct fl__text_facts {
     struct fl__field_facts fields;
     /* For each column of the screen, a bit for each entry there; and for each that blanks have not moved. */
     uint32_t placed[FL__LINE_WIDTH], unpadded[FL__LINE_WIDTH];
-    uint32_t without_slashes, without_dash; /* Lines that do not begin with this mark. */
-    bool has_terms_like_roles;              /* A follower has an entry such as "(term 1)". */
-    bool has_records;                       /* An entry names a server, or may be or hold a list. */
-    bool has_digit_row;                     /* A row is one number of three or more digits, */
-    bool has_plain_row;                     /* and one cannot be such a number. */
+    bool has_terms_like_roles; /* A follower has an entry such as "(term 1)". */
+    bool has_records;          /* An entry names a server, or may be or hold a list. */
+    bool has_digit_row;        /* A row is one number of three or more digits, */
+    bool has_plain_row;        /* and one cannot be such a number. */
 };
 
 struct fl__reader {
@@ -156,15 +150,14 @@ struct fl__reader {
     struct fl_word text;
     struct fl__text_facts known, found;
     struct fl__field_choice reading;
-    bool cuts_all;   /* Each gap ends an entry, and not only the widest. */
-    bool has_joined; /* An entry has a gap. */
+    int way;        /* 1: each gap ends an entry, not only the widest. 2: a gap begins no remark. 3: both. */
+    uint32_t joins; /* Between the text's entries: 1 for an arrow, and 2 for anything else. */
     const char *first_entry;
     struct fl__shape shapes[FL_LOGS_SERVERS_MAX];               /* Of each log's first entry. */
     uint32_t previous[FL_LOGS_SERVERS_MAX][FL_LOGS_FIELDS_MAX]; /* The numbers of its last entry. */
     uint32_t first_numbers[FL_LOGS_FIELDS_MAX];                 /* Of the text's first entry. */
-    uint32_t
-        lost[FL_LOGS_SERVERS_MAX]; /* Its entries that were not read; a large number if that is unknown. */
-    uint32_t without_command;      /* The servers that have such an entry. */
+    uint32_t lost[FL_LOGS_SERVERS_MAX]; /* Its entries that were not read; many if that is unknown. */
+    uint32_t without_command;           /* The servers that have such an entry. */
     struct fl__statement refusal;
     const char *refused_at; /* NULL: nothing was refused. */
     char quoted[FL__TOKEN_SIZE];
@@ -204,7 +197,8 @@ void fl__check_column(struct fl__reader *reader, uint32_t index, const struct fl
 void fl__note_first_index(struct fl__reader *reader, uint64_t index);
 /* Takes a role such as "leader for term 4" or "(leader)", if the text begins with one. */
 struct fl_word fl__take_role(struct fl_word *text);
-bool fl__is_clear_role(struct fl_word text); /* Whether it has no unknown word. */
+/* Cuts a remark off a log, and leaves it out. Returns it if it is clearly a role, such as "← leader". */
+struct fl_word fl__cut_remark(struct fl__reader *reader, struct fl_word *log);
 /* Notes what a role, or a name with a role, says about a server. True: the server is the leader. */
 bool fl__read_role(struct fl__reader *reader, uint32_t server, struct fl_word text);
 /* Leaves out a text such as "(term 3)" or "(follower, term 3)". False: the text says something else. */
@@ -220,6 +214,7 @@ void fl__read_group(struct fl__reader *reader, uint32_t server, const struct fl_
 
 /* `chosen` is the field that the user calls the term, from 1; or 0. */
 struct fl__field_choice fl__choose_reading(const struct fl__text_facts *known, uint32_t chosen);
+bool fl__is_fields(const struct fl__token *token); /* Only numbers and labels, as in "3", "i3t2" and "3.2". */
 void fl__read_entry(struct fl__reader *reader, uint32_t server, struct fl_word text);
 
 /* ------------------------------------------------------------------------------------------------- rows.c */
@@ -231,6 +226,8 @@ void fl__read_entry(struct fl__reader *reader, uint32_t server, struct fl_word t
 bool fl__are_alike(const char *one, const char *other);
 /* Whether two names are of one series, as "S1" and "S2" are, or "a" and "b". */
 bool fl__are_in_series(const char *one, const char *other);
+/* Returns a copy in which line ends replace the margin: indentation, and marks of comments and lists. */
+struct fl_word fl__strip_margin(struct fl_word text, char *copy);
 void fl__read_lines(struct fl__reader *reader); /* One pass over the text. */
 
 #endif

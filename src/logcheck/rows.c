@@ -5,7 +5,8 @@
 #include "reader.h"
 
 #define DEPTH_MAX 8
-#define CELLS_MAX 32 /* Of a head with names. */
+#define MARGIN_MAX 40 /* Marks of one kind before a line. */
+#define CELLS_MAX 32  /* Of a head with names. */
 #define HEAD_WORDS                                                                                           \
     FL__INDEX_WORDS " indices ix log-index position pos slot entry no. # 条目 日志索引 下标 位置 序号"
 #define SKIPPED_WORDS "sep command commands cmd 命令" /* Spreadsheets name their separator as "sep=;". */
@@ -22,13 +23,13 @@ static bool is_name(const struct fl__token *token)
 /* The text before a colon that ends a name, and not a command. `start` is NULL if there is none. */
 static struct fl_word take_name_with_colon(struct fl_word *text)
 {
-    struct fl_word rest = *text;
+    const struct fl__token first = fl__peek_value(*text);
+    struct fl_word rest = is_name(&first) ? fl__between(first.start, text->start + text->length) : *text;
     for (bool follows_number = false, follows_digit = false;;) {
         const struct fl__token token = fl__take_token(&rest);
         if (token.kind == FL__COLON) {
-            const struct fl_word name = fl__between(text->start, token.start);
             *text = rest;
-            return name;
+            return fl__between(first.start, token.start);
         }
         const bool is_part = token.kind == FL__GROUP ? token.sign != '['
                              : follows_number ? fl__find_part(fl_word_of(token.word), FL__LEADER_PARTS) ||
@@ -49,8 +50,8 @@ static struct fl_word take_bare_name(const struct fl__reader *reader, struct fl_
     struct fl_word inside = first.inside, after = rest;
     if (reader->has_name_column && fl__has_separator(*text, FL__CELL_ENDS)) {
         after = *text;
-        rest.start = text->start + fl__take_part(&after, FL__CELL_ENDS).length;
-        rest.length = text->length - (size_t)(rest.start - text->start);
+        rest =
+            fl__between(text->start + fl__take_part(&after, FL__CELL_ENDS).length, rest.start + rest.length);
     } else if (first.kind == FL__GROUP) {
         const struct fl__token word = fl__take_token(&inside);
         if (first.sign != '(' || !is_name(&word) || fl__take_token(&inside).kind != FL__END)
@@ -199,12 +200,11 @@ bool fl__are_alike(const char *one, const char *other)
 
 /* ------------------------------------------------------------------------------------------- nested lists */
 
-/* What a group stands for if it has a key such as "log", or a list of servers; otherwise FL__END. */
+/* What a group stands for if it has a key such as "log", or a list of servers; otherwise no group. */
 static struct fl__token find_content(struct fl_word inside)
 {
-    const struct fl__token log = fl__find_key(inside, FL__LOG_WORDS),
-                           list = fl__find_key(inside, "servers nodes");
-    return log.kind == FL__GROUP ? log : list.kind == FL__GROUP ? list : (struct fl__token){.kind = FL__END};
+    const struct fl__token log = fl__find_key(inside, FL__LOG_WORDS);
+    return log.kind == FL__GROUP ? log : fl__find_key(inside, "servers nodes");
 }
 
 static bool is_entry(const struct fl__token *group, char outer_sign)
@@ -242,9 +242,8 @@ static uint32_t count_logs(struct fl_word text, char outer_sign, bool needs_name
     struct fl_word name;
     for (struct fl__token value; (value = take_member(&text, &name)).kind != FL__END;) {
         const struct fl__token first = fl__peek_value(name);
-        if (value.kind == FL__GROUP ? is_entry(&value, outer_sign) : outer_sign == '[')
-            return 0;
-        if (fl__is_number(&first) && !fl__find_part(name, ":"))
+        if ((value.kind == FL__GROUP ? is_entry(&value, outer_sign) : outer_sign == '[') ||
+            (fl__is_number(&first) && !fl__find_part(name, ":")))
             return 0;
         count += value.kind == FL__GROUP;
         named += value.kind == FL__GROUP && name.length > 0;
@@ -349,15 +348,13 @@ static bool read_setting(struct fl__reader *reader, struct fl_word line)
 {
     uint64_t value = 0;
     const struct fl__token size = find_setting(line, FL__SIZE_WORDS, &value);
-    if (size.kind != FL__END) {
-        note_size(reader, &size, value);
-        return true;
-    }
-    const struct fl__token field = find_setting(line, "term-field", &value);
+    const struct fl__token field = size.kind != FL__END ? size : find_setting(line, "term-field", &value);
+    const uint32_t earlier = reader->found.term_field;
     if (field.kind == FL__END)
         return false;
-    if (value == 0 || value > FL_LOGS_FIELDS_MAX ||
-        (reader->found.term_field != 0 && reader->found.term_field != value))
+    if (size.kind != FL__END)
+        note_size(reader, &size, value);
+    else if (value == 0 || value > FL_LOGS_FIELDS_MAX || (earlier != 0 && earlier != value))
         fl__refuse(reader, FL__SAY_WRONG_FIELD, &field, FL_LOGS_FIELDS_MAX);
     else
         reader->found.term_field = (uint32_t)value;
@@ -390,13 +387,12 @@ static void read_nested(struct fl__reader *reader, struct nesting *nesting)
 /* The line between the head and the body of a table. */
 static bool is_rule(struct fl_word line)
 {
-    for (struct fl_word rest = line; rest.length > 0;) {
-        const struct fl__token token = fl__take_token(&rest);
+    const bool has_dashes = fl__find_part(line, "-- == |-") != NULL;
+    for (struct fl__token token; has_dashes && (token = fl__take_token(&line)).kind != FL__END;)
         if (token.kind == FL__WORD ? !fl__token_has_only(&token, "- +")
-                                   : token.kind != FL__END && !fl__find_part(fl__text_of(&token), "= : | \t"))
+                                   : !fl__find_part(fl__text_of(&token), "= : | \t"))
             return false;
-    }
-    return fl__find_part(line, "-- == |-") != NULL;
+    return has_dashes;
 }
 
 /* Whether the text is numbers that rise by one. *first gets the first of them. */
@@ -415,8 +411,7 @@ static bool are_indexes(struct fl_word text, uint64_t *first)
 static void read_indexes(struct fl__reader *reader, struct fl_word text, bool has_titles)
 {
     uint64_t count = 0, index = 0;
-    if (fl__peek_value(text).kind == FL__GROUP)
-        text = fl__peek_value(text).inside;
+    text = fl__peek_value(text).kind == FL__GROUP ? fl__peek_value(text).inside : text;
     for (struct fl__token token; (token = fl__take_value(&text)).kind != FL__END;) {
         if (!fl__token_has_only(&token, has_titles ? TITLE_PARTS : FL__DIGITS))
             fl__refuse(reader, has_titles ? FL__SAY_OTHER_COLUMN : FL__SAY_NOT_INDEXES, &token, 0);
@@ -543,9 +538,8 @@ static void check_row(struct fl__reader *reader, const struct fl__token *name, s
                          !(reader->placeholders >> server & 1) && !fl__has_separator(log, FL__CELL_ENDS);
     reader->colons |= (uint32_t)has_colon << server;
     reader->bare |= (uint32_t)is_bare << server;
-    if (server == 0 && !reader->has_head && !(reader->leaders & 1) &&
-        (is_bare || (!has_colon && row->last == 1)))
-        reader->may_be_title = true;
+    reader->may_be_title |= server == 0 && !reader->has_head && !(reader->leaders & 1) &&
+                            (is_bare || (!has_colon && row->last == 1));
     const bool is_indented = reader->line[0] == ' ' || reader->line[0] == '\t';
     if (row->name[0] == '\0' && server > 0 && row[-1].name[0] != '\0' && (is_indented || row[-1].last == 0))
         fl__refuse(reader, FL__SAY_MAY_CONTINUE, name, 0);
@@ -586,35 +580,12 @@ static void read_state(struct fl__reader *reader, struct nesting *nesting, struc
 /* Between rows without names, a row of separators may be an empty log. `rest` is the text after it. */
 static void check_gap(struct fl__reader *reader, struct fl_word gap, struct fl_word rest)
 {
-    const struct fl_logs *logs = reader->logs;
-    if (logs->count == 0 || logs->rows[logs->count - 1].name[0] != '\0' ||
-        fl__peek_value(gap).kind != FL__END)
+    const uint32_t count = reader->logs->count;
+    if (count == 0 || reader->logs->rows[count - 1].name[0] != '\0' || fl__peek_value(gap).kind != FL__END)
         return;
     for (struct fl__token token; (token = fl__take_token(&gap)).kind != FL__END;)
         if (token.kind == FL__SEPARATOR && token.sign != '\t' && fl__peek_value(rest).kind != FL__END)
             fl__refuse(reader, FL__SAY_EMPTY_ROW, &token, 0);
-}
-
-/* Cuts a remark without digits off the end of a closed list. "..." and "?" stand for further entries. */
-static struct fl_word cut_remark(const struct fl__reader *reader, struct fl_word *log)
-{
-    struct fl__token token, list = {0};
-    for (struct fl_word rest = *log; (token = fl__take_token(&rest)).kind != FL__END;)
-        if (fl__has_digit(fl__text_of(&token)) || token.kind == FL__COLON ||
-            (token.kind == FL__GROUP && token.sign != '('))
-            list = token;
-    if (list.kind != FL__GROUP)
-        return (struct fl_word){0};
-    const struct fl_word remark = fl__between(list.start + list.length, log->start + log->length);
-    struct fl_word rest = remark;
-    do
-        token = fl__take_flat(&rest);
-    while (token.kind != FL__END && (token.kind != FL__WORD || fl__token_is(&token, FL__EMPTY_WORDS)));
-    if (token.kind == FL__END || fl__token_has_only(&token, ". … ‥ ⋯ ? \"") ||
-        (reader->known.lines == 1 && fl__has_separator(remark, FL__CELL_ENDS)))
-        return (struct fl_word){0};
-    log->length -= remark.length;
-    return remark;
 }
 
 /* The list after "log:" or "log=". Entries such as "[1:1][2:1]" count as one list. */
@@ -641,7 +612,7 @@ static void read_row(struct fl__reader *reader, struct fl_word line)
     const struct fl_word before_colon = take_name_with_colon(&log);
     const bool has_colon = before_colon.start != NULL;
     const struct fl_word name = has_colon ? before_colon : take_bare_name(reader, &log);
-    const struct fl_word remark = cut_remark(reader, &log);
+    const struct fl_word remark = fl__cut_remark(reader, &log);
     rest = log;
     const struct fl__token group = fl__take_value(&rest);
     const bool is_like_role = fl__take_role(&(struct fl_word){group.start, group.length}).length > 0;
@@ -661,12 +632,8 @@ static void read_row(struct fl__reader *reader, struct fl_word line)
         fl__read_log(reader, reader->logs->count - 1, log);
         check_row(reader, &first, log, has_colon);
     }
-    if (remark.length > 0) {
-        fl__claim(reader, remark);
-        if (reader->logs->count > server && keyed.kind != FL__GROUP &&
-            fl__find_part(remark, FL__LEADER_PARTS) && fl__is_clear_role(remark))
-            (void)fl__read_role(reader, server, remark);
-    }
+    if (reader->logs->count > server && keyed.kind != FL__GROUP && remark.length > 0)
+        (void)fl__read_role(reader, server, remark);
     read_nested(reader, &nesting);
     fl__check_claims(reader, line);
 }
@@ -674,34 +641,31 @@ static void read_row(struct fl__reader *reader, struct fl_word line)
 /* After the server h, or before the server j or ii, "i" is a server too, and not the head of the indexes. */
 static bool is_server_i(const struct fl_logs *logs, const struct fl__token *word, struct fl_word next)
 {
-    const struct fl__token before = fl__peek_value(
-                               fl_word_of(logs->count > 0 ? logs->rows[logs->count - 1].name : "")),
-                           after = fl__peek_value(next);
+    const char *above = logs->count > 0 ? logs->rows[logs->count - 1].name : "";
+    const struct fl__token before = fl__peek_value(fl_word_of(above)), after = fl__peek_value(next);
     return fl__token_is(word, "i") && (fl__token_is(&before, "h") || fl__token_is(&after, "j ii"));
 }
 
 static void read_line(struct fl__reader *reader, struct fl_word line, struct fl_word next)
 {
+    if (fl__peek_token(line).sign == '|' && reader->known.lines > 1) /* As in Markdown. */
+        (void)fl__take_token(&line);
     struct fl_word rest = line;
-    struct fl__token first = fl__take_token(&rest);
-    if (first.sign == '|' && reader->known.lines > 1) /* As in Markdown. */
-        line = rest;
-    rest = line;
-    first = fl__take_value(&rest);
-    const struct fl__token second = fl__peek_value(rest);
+    struct fl__token first = fl__take_value(&rest), second = fl__peek_value(rest);
     if (fl__token_is(&first, "log") && fl__token_is(&second, FL__INDEX_WORDS))
         first = fl__take_value(&rest);
     if (reader->has_server_columns) {
         read_columns(reader, line);
     } else if (fl__token_is(&first, SKIPPED_WORDS)) {
-        if (!fl__token_is(&first, "sep"))
-            fl__claim(reader, line);
+        fl__claim(reader, fl__token_is(&first, "sep") ? fl__text_of(&first) : line);
         reader->logs->has_commands |= !fl__token_is(&first, "sep");
     } else if (fl__token_is(&first, "before") && fl__token_is(&second, "rejections")) {
         reader->has_other_columns = true; /* Of examples/figure7.c. */
     } else if (fl__token_is(&first, HEAD_WORDS) && !is_server_i(reader->logs, &first, next)) {
         if (fl__peek_token(rest).kind == FL__COLON)
             (void)fl__take_token(&rest);
+        if (fl__find_part(rest, "← <-")) /* Any other word may be the title of a column. */
+            (void)fl__cut_remark(reader, &rest);
         first = fl__peek_value(rest);
         reader->has_index_column = is_name(&first) && reader->logs->count == 0;
         if (reader->has_index_column && fl__has_separator(rest, FL__CELL_ENDS) &&
@@ -727,35 +691,54 @@ static void read_line(struct fl__reader *reader, struct fl_word line, struct fl_
     }
 }
 
-/* Takes the marks of quotations, lists and comments. Some lines may be commented out with //, and a dash may
- * be an empty cell, so these are marks only if each line has them; a dash also before "NAME:". */
-static void take_marks(struct fl__reader *reader, struct fl_word *line)
+static bool has_logs(struct fl_word line)
 {
-    bool has_slashes = false, has_dash = false;
-    for (struct fl_word rest = *line;; *line = rest) {
-        const struct fl__token token = fl__take_token(&rest), next = fl__peek_token(rest);
-        const bool is_dash =
-            fl__token_is(&token, "-") && (next.kind == FL__WORD || next.kind == FL__GROUP) && !has_dash;
-        has_dash |= is_dash;
-        has_slashes |= token.sign == '/' && next.sign == '/';
-        if (!(token.sign == '>' || fl__token_is(&token, "* +") ||
-              (token.sign == '/' && has_slashes && reader->known.without_slashes == 0) ||
-              (is_dash && reader->known.lines > 1 &&
-               (reader->known.without_dash == 0 ||
-                take_name_with_colon(&(struct fl_word){rest.start, rest.length}).start))))
-            break;
-        if (rest.length > 0 && *rest.start == ' ') /* This blank does not indent the row. */
-            rest = (struct fl_word){rest.start + 1, rest.length - 1};
-    }
-    if (fl__peek_value(*line).kind == FL__END ||
-        find_setting(*line, FL__SIZE_WORDS " term-field", &(uint64_t){0}).kind != FL__END)
-        return;
-    reader->found.without_slashes += !has_slashes;
-    reader->found.without_dash += !has_dash;
+    return fl__peek_value(line).kind != FL__END &&
+           find_setting(line, FL__SIZE_WORDS " term-field", &(uint64_t){0}).kind == FL__END;
 }
 
-/* The next line that is not empty, without its marks and its full stop. */
-static struct fl_word take_line(struct fl__reader *reader, struct fl_word *text)
+/* Strips a mark from the lines that begin with it; unless it is shared, only where it can mean nothing else.
+ * Returns whether all lines with logs have it. A dash may be an empty cell, and "#1" and "-1" are numbers. */
+static bool strip_mark(char *text, size_t size, uint32_t mark, bool is_shared)
+{
+    uint32_t marked = 0, unmarked = 0;
+    for (size_t start = 0, end = 0; end < size; start = ++end) {
+        while (end < size && text[end] != '\n' && text[end] != '\r')
+            end++;
+        struct fl_word line = {text + start, end - start}, rest = line, bytes;
+        uint32_t first = 0;
+        while (rest.length > 0 && (first = fl__take_character(&rest, &bytes)) <= ' ' && mark > ' ')
+            continue;
+        const bool is_sign = mark > ' ' && mark < '/' && rest.length > 0 && (uint8_t)(*rest.start - '0') <= 9;
+        const bool has_mark =
+            first == mark && !is_sign && (mark != '-' || fl__peek_token(rest).kind >= FL__WORD);
+        marked += has_mark;
+        unmarked += !has_mark && unmarked == 0 && has_logs(line);
+        if (has_mark &&
+            (is_shared || mark == '>' || mark == '*' || mark == '+' ||
+             (mark == '-' && take_name_with_colon(&(struct fl_word){rest.start, rest.length}).start)))
+            memset(text + start, '\n', (size_t)(rest.start - line.start));
+    }
+    return unmarked == 0 && marked > (mark == '-');
+}
+
+struct fl_word fl__strip_margin(struct fl_word text, char *copy)
+{
+    const char *open = fl__find_part(text, "/*"), *close = fl__find_part(text, "*/");
+    memcpy(copy, text.start, text.length);
+    if (open != NULL && close != NULL && !has_logs(fl__between(text.start, open)) &&
+        !has_logs(fl__between(close + 1, text.start + text.length)))
+        copy[open - text.start] = copy[close - text.start] = copy[close + 1 - text.start] = ' ';
+    /* The rounds go on while they find a shared mark. Only one dash is a mark: a second one is a cell. */
+    for (uint32_t round = 0, last = 6; round <= last && round < MARGIN_MAX; round++)
+        for (const char *mark = round == 4 ? "-" : ">*+/#%\t "; *mark != '\0'; mark++)
+            if (strip_mark(copy, text.length, (uint32_t)*mark, false))
+                last += strip_mark(copy, text.length, (uint32_t)*mark, true);
+    return (struct fl_word){copy, text.length};
+}
+
+/* The next line that is not empty, without its full stop. */
+static struct fl_word take_line(struct fl_word *text)
 {
     struct fl_word line;
     do {
@@ -766,7 +749,6 @@ static struct fl_word take_line(struct fl__reader *reader, struct fl_word *text)
         if (last.kind == FL__WORD && last.start[last.length - 1] == '.' &&
             !fl__find_part(fl__text_of(&last), ".."))
             line = fl__between(line.start, last.start + last.length - 1);
-        take_marks(reader, &line);
     } while (text->length > 0 && fl__peek_value(line).kind == FL__END);
     return line;
 }
@@ -774,15 +756,13 @@ static struct fl_word take_line(struct fl__reader *reader, struct fl_word *text)
 void fl__read_lines(struct fl__reader *reader)
 {
     struct fl_word text = reader->text;
-    for (struct fl_word line = take_line(reader, &text), next; fl__peek_value(line).kind != FL__END;
-         line = next) {
-        next = take_line(reader, &text);
+    for (struct fl_word line = take_line(&text), next; fl__peek_value(line).kind != FL__END; line = next) {
+        next = take_line(&text);
         reader->line = line.start;
-        for (struct fl_word rest = line; rest.length > 0;) {
-            const struct fl__token token = fl__take_token(&rest);
-            if (token.kind == FL__UNCLOSED)
+        struct fl_word rest = line;
+        for (struct fl__token token; (token = fl__take_token(&rest)).kind != FL__END;)
+            if (token.kind == FL__OPEN)
                 fl__refuse(reader, FL__SAY_UNCLOSED, &token, 0);
-        }
         if (is_rule(line) || read_setting(reader, line))
             continue;
         if (reader->found.lines++ == 0)

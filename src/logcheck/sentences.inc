@@ -15,8 +15,8 @@ SENTENCE(TOO_MANY_SERVERS, "there are more than {count} servers; the check takes
 SENTENCE(TOO_MANY_ENTRIES,
          "this log has more than {count} entries; leave out the first entries, as far as all logs agree",
          "这份日志超过了 {count} 个条目；请去掉开头各份日志都相同的条目")
-SENTENCE(NOT_A_TERM, "\"{word}\" is not a term; write whole numbers from 1 to {count}, such as \"a: 1 1 2\"",
-         "“{word}”不是任期；请写 1 到 {count} 的整数，例如“a: 1 1 2”")
+SENTENCE(NOT_A_TERM, "\"{word}\" is not a term; write whole numbers from 1 to {count}, such as \"a: 1 1 2\", and remarks after #",
+         "“{word}”不是任期；请写 1 到 {count} 的整数，例如“a: 1 1 2”，并把说明写在 # 之后")
 SENTENCE(TERM_ZERO, "terms begin at 1; if your log has a placeholder entry of term 0, leave it out",
          "任期从 1 开始；如果日志里有任期为 0 的占位条目，请去掉它")
 SENTENCE(PAIRS,
@@ -70,8 +70,8 @@ SENTENCE(WHO_LEADS, "this may say which server leads; mark that server's row ins
          "这可能是在说哪个节点是领导者；请改为在那个节点的行里标明，例如“a (领导者): 1 1 2”")
 SENTENCE(SEVERAL, "this name may stand for several servers; write one row for each server",
          "这个名称可能代表多个节点；请为每个节点各写一行")
-SENTENCE(MIXED, "this may be more than one log; separate all terms in the same way, and write each log on its own line",
-         "这可能不止一份日志；请用同一种方式分隔所有任期，并把每份日志单独写一行")
+SENTENCE(MIXED, "this may be more than one log; separate all terms in the same way, without arrows, and write each log on its own line",
+         "这可能不止一份日志；请用同一种方式分隔所有任期（不要用箭头），并把每份日志单独写一行")
 SENTENCE(EMPTY_ROW, "this may be a server with an empty log; write - for it, or remove the separators",
          "这可能是一个日志为空的节点；请为它写上 -，或去掉多余的分隔符")
 SENTENCE(ESCAPE, "this name has an escape, but the text is not valid JSON; write the characters themselves",
@@ -79,8 +79,8 @@ SENTENCE(ESCAPE, "this name has an escape, but the text is not valid JSON; write
 SENTENCE(NOT_INDEXES, "the indexes of a table must be numbers that rise by one", "表格的索引必须是逐个加一的整数")
 SENTENCE(OTHER_FIRST_INDEX, "this log begins at another index than the others; show all logs from the same index on",
          "这份日志的起始索引与其他日志不同；请让所有日志从同一个索引开始")
-SENTENCE(CELLS, "this line needs one cell for each of the {count} servers in the head; write - for an empty cell",
-         "表头有 {count} 个节点，这一行要为每个节点写一格；空格子请写 -")
+SENTENCE(CELLS, "this line needs one cell for each of the {count} servers in the head; write - for an empty cell, and remarks after #",
+         "表头有 {count} 个节点，这一行要为每个节点写一格；空格子请写 -，说明请写在 # 之后")
 SENTENCE(WRONG_SIZE, "give the cluster's size once, as a number from 1 to {count}",
          "集群大小只能给出一次，且须是 1 到 {count} 的整数")
 SENTENCE(MAY_BE_SIZE, "\"{word}\" may be the cluster's size; write \"servers: {count}\", or give this server another name",

@@ -4,6 +4,7 @@
 #define OPENING "[{(<"
 #define CLOSING "]})>"
 #define SEPARATORS FL__CELL_ENDS "/"
+#define ARROWS "\xe2\x86 \xe2\x87 \xe2\x9e ⟵ ⟶ ⟸ ⟹ ⬅ ◀ ▶ 👈 👉" /* Or their first bytes. */
 
 static bool is_one_of(uint32_t character, const char *set)
 {
@@ -29,8 +30,8 @@ uint32_t fl__take_character(struct fl_word *text, struct fl_word *bytes)
         return code - 0xff01 + '!';
     if (code >= 0x3008 && code <= 0x3011) /* East Asian brackets. */
         return code % 2 == 0 ? '[' : ']';
-    if (code == 0xd7) /* The multiplication sign. */
-        return 'x';
+    if (code == 0xd7 || code == 0x3001) /* The multiplication sign, and the comma of Chinese lists. */
+        return code == 0xd7 ? 'x' : ',';
     if ((code >= 0x2010 && code <= 0x2015) || code == 0x2205) /* Dashes, and the empty set. */
         return '-';
     /* Letters, other kinds of digits, and signs of an omission. Other symbols are decoration. */
@@ -54,8 +55,7 @@ static void add_to_word(struct fl__token *token, uint32_t character, struct fl_w
 {
     const size_t length = fl_word_of(token->word).length;
     const char ascii = (char)character;
-    if (character < 0x80)
-        bytes = (struct fl_word){&ascii, 1};
+    bytes = character < 0x80 ? (struct fl_word){&ascii, 1} : bytes;
     if (length + 4 < sizeof token->word) /* No character is cut in two. */
         memcpy(token->word + length, bytes.start, bytes.length);
 }
@@ -63,7 +63,7 @@ static void add_to_word(struct fl__token *token, uint32_t character, struct fl_w
 /* Takes the rest of a quoted text: a word, or a group if it is a list of numbers. False: it does not end. */
 static bool take_quoted(struct fl_word *text, uint32_t quote, struct fl__token *out)
 {
-    struct fl__token token = {.kind = FL__WORD, .sign = '[', .start = out->start, .inside = *text};
+    struct fl__token token = {.sign = '[', .start = out->start, .inside = *text, .arrow = out->arrow};
     struct fl_word rest = *text, bytes;
     bool is_list = true, has_gap = false;
     for (bool is_escaped = false; !is_one_of(peek_character(rest), "\r\n");) {
@@ -92,34 +92,39 @@ static bool is_in_word(uint32_t character, uint32_t previous, struct fl_word res
            (character == '<' && peek_character(rest) == '-') || (character == '>' && previous == '-');
 }
 
-static bool is_cell_end(struct fl_word text)
+/* Takes blanks and decoration. Returns their arrow as struct fl__token has it, or else `arrow`. */
+static char take_blanks(struct fl_word *text, char arrow)
 {
-    for (; text.length > 0 && *text.start == ' '; text.length--)
-        text.start++;
-    return is_one_of(peek_character(text), FL__CELL_ENDS);
+    for (struct fl_word bytes; peek_character(*text) == ' ';)
+        if (fl__take_character(text, &bytes) && bytes.length > 2 && fl__find_part(bytes, ARROWS))
+            arrow = fl_word_is(bytes, "←") ? '<' : '>';
+    return arrow;
 }
 
-static struct fl__token scan(struct fl_word *text)
+struct fl__token fl__take_flat(struct fl_word *text)
 {
-    while (text->length > 0) {
-        struct fl__token token = {.start = text->start};
+    struct fl__token token;
+    for (char arrow = take_blanks(text, 0);; arrow = take_blanks(text, arrow)) {
+        token = (struct fl__token){.start = text->start, .arrow = arrow};
+        if (text->length == 0)
+            break;
         struct fl_word bytes;
         uint32_t character = fl__take_character(text, &bytes);
-        if (character == ' ')
-            continue;
         const bool is_quoted = is_one_of(character, "\"'") && take_quoted(text, character, &token);
         if (is_quoted && token.word[0] != '\0')
-            return token;
-        if (character == '"' && !is_quoted) /* It may be a ditto mark. */
-            return (struct fl__token){.kind = FL__WORD, .start = token.start, .word = "\""};
-        if (character == '#' && is_cell_end(*text)) /* The head of a column of indexes. */
-            return (struct fl__token){.kind = FL__WORD, .start = token.start, .word = "#"};
+            break;
         struct fl_word line = *text;
-        const bool is_fence = character == '`' && peek_character(line) == '`'; /* As in "```text". */
+        (void)take_blanks(&line, 0);
+        const bool is_head = character == '#' && is_one_of(peek_character(line), FL__CELL_ENDS);
+        if (is_head || (character == '"' && !is_quoted)) { /* Above a column of indexes; or a ditto mark. */
+            token = (struct fl__token){.kind = FL__WORD, .start = token.start, .word = {(char)character}};
+            break;
+        }
+        const bool is_fence = character == '`' && peek_character(*text) == '`'; /* As in "```text". */
         while ((character == '#' || is_fence) &&
                !is_one_of(peek_character(line), is_fence ? "\r\n123456789:[{" : "\r\n"))
             (void)fl__take_character(&line, &bytes);
-        if (line.start != text->start && is_one_of(peek_character(line), "\r\n"))
+        if (is_one_of(character, "#`") && is_one_of(peek_character(line), "\r\n"))
             *text = line;
         if (is_one_of(character, "#`\"'"))
             continue;
@@ -127,8 +132,8 @@ static struct fl__token scan(struct fl_word *text)
         token.kind = is_in_word(character, 0, *text) ? FL__WORD
                      : is_one_of(character, "\r\n")  ? FL__LINE_END
                      : is_one_of(character, ":=")    ? FL__COLON
-                     : is_one_of(character, OPENING) ? FL__UNCLOSED
-                     : is_one_of(character, CLOSING) ? FL__GROUP
+                     : is_one_of(character, OPENING) ? FL__OPEN
+                     : is_one_of(character, CLOSING) ? FL__CLOSE
                                                      : FL__SEPARATOR;
         for (struct fl_word rest = *text; token.kind == FL__WORD; *text = rest) {
             const uint32_t previous = character;
@@ -139,36 +144,27 @@ static struct fl__token scan(struct fl_word *text)
             if (text->start == rest.start || !is_in_word(character, previous, rest))
                 break;
         }
-        return token;
+        if (!is_one_of((uint8_t)token.sign, "<-") || !fl__token_is(&token, "<- <-- <--- -> --> --->"))
+            break;
+        arrow = token.sign == '<' ? '<' : '>';
     }
-    return (struct fl__token){.kind = FL__END, .start = text->start};
-}
-
-struct fl__token fl__take_flat(struct fl_word *text)
-{
-    struct fl__token token = scan(text);
     token.length = (size_t)(text->start - token.start);
     return token;
-}
-
-static bool is_closing(const struct fl__token *token)
-{
-    return token->kind == FL__GROUP && token->inside.start == NULL;
 }
 
 struct fl__token fl__take_token(struct fl_word *text)
 {
     struct fl__token token = fl__take_flat(text);
-    if (is_closing(&token)) /* As in "1)". */
-        token.kind = token.sign == ')' ? FL__COLON : FL__UNCLOSED;
-    if (token.kind != FL__UNCLOSED || !is_one_of((uint8_t)token.sign, OPENING))
+    if (token.kind == FL__CLOSE) /* As in "1)". */
+        token.kind = token.sign == ')' ? FL__COLON : FL__OPEN;
+    if (token.kind != FL__OPEN || !is_one_of((uint8_t)token.sign, OPENING))
         return token;
     token.inside.start = text->start;
     for (uint32_t depth = 1; depth > 0;) {
         const struct fl__token inner = fl__take_flat(text);
         if (inner.kind == FL__END)
             return token;
-        depth += (uint32_t)(inner.kind == FL__UNCLOSED) - is_closing(&inner);
+        depth += (uint32_t)(inner.kind == FL__OPEN) - (inner.kind == FL__CLOSE);
         token.inside.length = (size_t)(inner.start - token.inside.start);
     }
     token.kind = FL__GROUP;
@@ -178,10 +174,9 @@ struct fl__token fl__take_token(struct fl_word *text)
 
 struct fl__token fl__take_value(struct fl_word *text)
 {
-    struct fl__token token;
-    do
+    struct fl__token token = fl__take_token(text);
+    while (token.kind == FL__SEPARATOR || token.kind == FL__LINE_END)
         token = fl__take_token(text);
-    while (token.kind == FL__SEPARATOR || token.kind == FL__LINE_END);
     return token;
 }
 
@@ -198,8 +193,7 @@ struct fl_word fl__take_part(struct fl_word *text, const char *separators)
 
 bool fl__has_separator(struct fl_word text, const char *separators)
 {
-    const size_t length = text.length;
-    return fl__take_part(&text, separators).length < length;
+    return fl__take_part(&(struct fl_word){text.start, text.length}, separators).length < text.length;
 }
 
 /* -------------------------------------------------------------------------------------------------- words */

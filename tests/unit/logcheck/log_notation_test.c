@@ -32,9 +32,14 @@ static const char *const tuples[][3] = {{"(", ",", ")"},  {"(", ", ", ")"},   {"
 static const char *const lists[][3] = {{"", " ", ""},   {"", ", ", ""},  {"[", ", ", "]"},
                                        {"[", " ", "]"}, {"", " | ", ""}, {"[", "; ", "]"}};
 static const char *const names[] = {"S%u: ", "Node %u: ", "节点%u：", "n%u = ", "**S%u**: "};
-static const char *const marks[] = {"", "", "", "> ", "- ", "* ", "// ", "> - "};
+static const char *const marks[] = {"",    "",     "",   "> ",    "- ",   "* ",
+                                    "// ", "> - ", "\t", "\t// ", "  # ", "//\t"};
 static const char *const remarks[] = {"",     "", "", " (crashed)", " ← behind", "  // down", " - 缺少条目",
                                       " ✓ ok"};
+/* These may also follow a log without brackets. */
+static const char *const far_remarks[] = {
+    " ← differs at index 3", "   lacks the last 2", "\tbehind",
+    " ⇒ 缺少 2 个条目",      "  <- 索引4冲突",      "   (down for 2 rounds)"};
 static const uint32_t first_terms[] = {1, 1, 1, 1, 1, 1, 98, 120};
 
 /* Terms never decrease, and each log leaves the first one somewhere. */
@@ -112,7 +117,8 @@ static bool write_notation(char *text, const struct fl_logs *logs, uint64_t *ran
             append(text, is_pair && order[1] == '\0' ? "" : tuple[2], 0);
         }
         append(text, list[2], 0);
-        append(text, list[2][0] != '\0' ? PICK(random, remarks) : "", 0);
+        const char *remark = list[2][0] != '\0' ? PICK(random, remarks) : "";
+        append(text, fl__random_below(random, 8) == 0 ? PICK(random, far_remarks) : remark, 0);
         append(text, has_full_stop && server + 1 == logs->count ? ".\n" : "\n", 0);
     }
     return !(strlen(order) == 2 && strchr(order, 'C') != NULL && label[0][0] == '\0' &&

@@ -317,7 +317,7 @@ static const struct {
     uint32_t line;
     const char *part;
 } refusals[] = {
-    {" \n# nothing\n", 0, "no logs"},
+    {" \n# \n", 0, "no logs"},
     {"1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n1\r\n", 8, "more than 7 servers"},
     {"1\n1x20 1", 2, "more than 20 entries"},
     {"a: 1\nb: 1 two", 2, "\"two\" is not a term"},
@@ -432,9 +432,9 @@ TEST(test_a_refusal_names_the_line_and_the_cause)
 TEST(test_any_text_is_refused_or_reads_the_same_when_written_again)
 {
     static const char *const pieces[] = {
-        "1", "2", " ", " 3 ", "\n", "\r",       "a",    "b",      ":",       "[", "]", "-",
-        "x", ",", ";", "#",   "节", "\xe2\x80", "\xff", "１",     "index",   "|", ")", "node",
-        "{", "}", "(", "\t",  "\"", "term",     "log",  "leader", "servers", "<", ">", "0"};
+        "1",  "2",    " ",   " 3 ",      "\n",      "\r", "a",     "b", ":", "[",    "]",  "-", "x", ",",
+        ";",  "#",    "节",  "\xe2\x80", "\xff",    "１", "index", "|", ")", "node", "{",  "}", "(", "\t",
+        "\"", "term", "log", "leader",   "servers", "<",  ">",     "0", "→", "//",   "/*", "*/"};
     uint64_t random = fl__random_begin(1), read = 0;
     struct guard guard;
     guard_create(&guard, 256);
@@ -675,6 +675,8 @@ TEST(test_a_remark_leaves_the_logs_unchanged_or_is_refused)
                                           "（已宕机）",
                                           "领导者",
                                           "（快照到 9）"};
+    static const char *const far_remarks[] = {"← lost the last 9", "  down since 9", "-> 缺少 9 条",
+                                              "\tlost"};
     char text[SAMPLE_SIZE], changed[2 * SAMPLE_SIZE], part[64];
     uint64_t read = 0;
     for (uint64_t seed = 0; seed < seeds_count(3000, 6000); seed++) {
@@ -685,6 +687,10 @@ TEST(test_a_remark_leaves_the_logs_unchanged_or_is_refused)
         at += at == 0 ? 0 : strcspn(text + at, " \t\r\n,;:|()[]{}"); /* Words stay whole. */
         snprintf(part, sizeof part, seed % 4 == 0 && strchr("\r\n", text[at]) ? "\n%s\n" : " %s ",
                  remarks[fl__random_below(&random, sizeof remarks / sizeof *remarks)]);
+        if (seed % 4 == 1 && at > strcspn(text, "\r\n")) { /* In a head, a further word names a server. */
+            at += strcspn(text + at, "\r\n");
+            snprintf(part, sizeof part, " %s", far_remarks[seed / 4 % 4]);
+        }
         if (is_place_of_name(text, at) || !read_changed(&after, changed, text, at, 0, part))
             continue;
         if (!have_same_terms(&logs, &after))
@@ -692,4 +698,22 @@ TEST(test_a_remark_leaves_the_logs_unchanged_or_is_refused)
         read++;
     }
     assert_true(read > 500 / seeds_step());
+}
+
+TEST(test_a_margin_before_each_line_changes_nothing)
+{
+    static const char *const margins[] = {"\t", "    ", "\t// ", "//\t", "# ", "> ", " * ", "> \t% "};
+    char text[SAMPLE_SIZE], changed[4 * SAMPLE_SIZE];
+    for (uint64_t seed = 0; seed < seeds_count(800, 6000); seed++) {
+        uint64_t random = fl__random_begin(seed);
+        const char *margin = margins[seed % (sizeof margins / sizeof *margins)];
+        draw_sample(text, &random);
+        size_t size = 0;
+        for (const char *at = text; *at != '\0'; at++)
+            size += (size_t)snprintf(changed + size, sizeof changed - size, "%s%c",
+                                     at == text || strchr("\r\n", at[-1]) ? margin : "", *at);
+        const struct fl_logs logs = read_logs(text), after = read_logs(changed);
+        if (!have_same_terms(&logs, &after) || logs.leaders != after.leaders)
+            fail_msg("seed %u: %s\nis read as\n%s", (unsigned)seed, changed, write_logs(&after));
+    }
 }
