@@ -243,7 +243,7 @@ struct fl_word fl__cut_remark(struct fl__reader *reader, struct fl_word *log)
         const bool has_arrow = token.arrow != 0 && !is_word(&last),
                    is_wide = token.start - remark.start > 1 + (*remark.start != ' ') || *remark.start == '\t',
                    is_entry = has_verbs || fl_word_is(fl_word_of(word.word), first.word),
-                   is_marked = reader->way < 2 && is_word(&word) && !is_entry &&
+                   is_marked = !reader->keeps_remarks && is_word(&word) && !is_entry &&
                                (has_arrow || (is_wide && (uint8_t)word.word[1] >= 'A')),
                    is_closed = last.kind == FL__GROUP && (last.sign != '(' || fl__has_digit(last.inside)) &&
                                word.kind == FL__WORD && !fl__token_has_only(&word, ". … ‥ ⋯ ? \"") &&
@@ -310,7 +310,7 @@ static struct fl_word take_entry(struct fl__reader *reader, uint32_t server, str
         if (gap > reader->found.gap && gap < FL__GAP_LINE)
             reader->found.gap = gap;
         if (gap != FL__GAP_NONE &&
-            (reader->way & 1 || gap >= (reader->has_server_columns ? FL__GAP_LINE : reader->known.gap)))
+            (reader->cuts_all || gap >= (reader->has_server_columns ? FL__GAP_LINE : reader->known.gap)))
             return entry;
         *last = token;
         *text = rest;
@@ -357,13 +357,14 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
                 (before.kind == FL__END ||
                  (before.kind == FL__WORD && !fl__is_term(&before) && !(reader->ended >> server & 1))))
                 fl__refuse(reader, FL__SAY_STRAY_NUMBER, &token, 0);
-            reader->joins |= row->last == 0 ? 0 : token.arrow != 0 ? 1 : 2;
+            reader->has_arrows |= row->last > 0 && token.arrow != 0;
+            reader->has_others |= row->last > 0 && token.arrow == 0;
             if (is_empty(entry))
                 reader->ended |= 1u << server;
             else
                 fl__read_entry(reader, server, entry);
             /* An arrow that is not one of a chain may stand between a log and what becomes of it. */
-            if (gaps == 3 || reader->joins == 3 || (reader->joins == 1 && reader->known.longest < 3))
+            if (gaps == 3 || (reader->has_arrows && (reader->has_others || reader->known.longest < 3)))
                 fl__refuse(reader, FL__SAY_MIXED, &token, 0);
         }
     }

@@ -239,8 +239,10 @@ static void read_text(struct fl__reader *reader, struct fl_word text, uint32_t t
     reader->found = (struct fl__text_facts){0};
     for (int pass = 0; pass < PASSES_MAX; pass++) {
         const uint32_t chosen = term_field != 0 ? term_field : reader->found.term_field;
-        *reader = (struct fl__reader){.logs = reader->logs, .text = text, .known = reader->found, .way = way};
+        *reader = (struct fl__reader){.logs = reader->logs, .text = text, .known = reader->found};
         *reader->logs = (struct fl_logs){.first_index = 1};
+        reader->cuts_all = way % 2 == 1;
+        reader->keeps_remarks = way >= 2;
         reader->refusal.sentence = FL__SAY_NO_ROWS;
         reader->reading = fl__choose_reading(&reader->known, chosen);
         fl__read_lines(reader);

@@ -150,8 +150,8 @@ struct fl__reader {
     struct fl_word text;
     struct fl__text_facts known, found;
     struct fl__field_choice reading;
-    int way;        /* 1: each gap ends an entry, not only the widest. 2: a gap begins no remark. 3: both. */
-    uint32_t joins; /* Between the text's entries: 1 for an arrow, and 2 for anything else. */
+    bool cuts_all, keeps_remarks; /* Each gap ends an entry, not only the widest; no gap begins a remark. */
+    bool has_arrows, has_others;  /* What stands between the text's entries. */
     const char *first_entry;
     struct fl__shape shapes[FL_LOGS_SERVERS_MAX];               /* Of each log's first entry. */
     uint32_t previous[FL_LOGS_SERVERS_MAX][FL_LOGS_FIELDS_MAX]; /* The numbers of its last entry. */
