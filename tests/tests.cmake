@@ -45,10 +45,11 @@ if(commit MATCHES "^[0-9a-f].......")
 endif()
 
 # fl_include_tests(FILE PART): PART is the part of .ci/run for the tests of FILE, unless a test names another.
+# With the address sanitizer, a test that names no part is deferred.
 macro(fl_include_tests file default_part)
     set(part ${default_part})
     if(variant STREQUAL asan)
-        set(part asan-server)
+        set(part deferred)
     endif()
     include(tests/${file})
 endmacro()

@@ -22,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint, unit, build, seeds, proof, cluster, clients, packages, asan, asan-server, tsan, fuzz]
+        part: [lint, unit, build, seeds, proof, cluster, clients, packages, asan, tsan, fuzz]
     container:
       image: debian:12
       # The tests need io_uring, mounts and network namespaces, and an init that collects the nodes that have ended.

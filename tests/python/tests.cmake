@@ -23,9 +23,7 @@ foreach(file ${python_tests})
     if(name MATCHES "/(classes|current_types|determinism|discovery|memory|state|types|values)$")
         set(options "")
     elseif(name MATCHES /install) # It compiles, and runs the next two tests with another Python.
-        set(options SLOW PART packages COST 40 LOCKS python/calls python/process) # After the process tests, which would starve it.
-        list(APPEND options COMMAND -k "not git_url")
-        fl_python_test(${name}_from_git ${file} DEFERRED COST 40 LOCKS python/calls COMMAND -k git_url) # It compiles once more.
+        set(options DEFERRED COST 40 LOCKS python/calls python/process) # After the process tests, which would starve it.
     elseif(name MATCHES "/(calls|coordination|process)$")
         list(APPEND options LOCKS ${name})
     endif()

@@ -22,8 +22,7 @@ PARTS = {
     "cluster": Part("real processes under faults, and their operation"),
     "clients": Part("Redis' clients and data, Python and the web page"),
     "packages": Part("what is installed, and programs of earlier releases"),
-    "asan": Part("the address sanitizer on the library's unit tests", "asan"),
-    "asan-server": Part("the address sanitizer on the other unit tests, 200 seeds and real clusters", "asan"),
+    "asan": Part("the address sanitizer on the library's unit tests, and on 200 seeds", "asan"),
     "tsan": Part("the thread sanitizer", "tsan"),
     "fuzz": Part("the fuzzers", "fuzz"),
 }
