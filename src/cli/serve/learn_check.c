@@ -1,6 +1,7 @@
 /* learn_check.c - prints the report about typed logs for a terminal, or one of their histories. */
 #include "cli/serve/learn.h"
 
+#include "base/utf8.h"
 #include "cli/common/cli.h"
 #include "cli/common/json.h"
 #include "cli/common/message.h"
@@ -110,16 +111,17 @@ static void print_place(const char *text, uint32_t line, unsigned long column)
     for (; line > 1 && *text != '\0'; text++)
         line -= *text == '\n' || (*text == '\r' && text[1] != '\n');
     fputs(column > QUOTE_MAX ? "  ..." : "     ", stderr);
-    for (unsigned long at = 0; !strchr("\r\n", *text); text++) {
-        const unsigned char byte = (unsigned char)*text;
-        const bool is_first = (byte & 0xc0) != 0x80,
-                   is_control = byte == 0xc2 && (unsigned char)text[1] < 0xa0 && text[1] != '\0';
-        at += is_first;
-        text += is_control;
-        if (at + QUOTE_MAX <= column || at > column + QUOTE_MAX)
-            continue;
-        fputc(is_control || byte < ' ' || byte == 0x7f ? ' ' : byte, stderr);
-        width += is_first && at < column ? 1 + (byte >= 0xe3) : 0;
+    struct fl__bytes rest = {text, strcspn(text, "\r\n")};
+    for (unsigned long at = 1; rest.size > 0 && at <= column + QUOTE_MAX; at++) {
+        const size_t shown = fl__utf8_size(rest); /* A blank stands for a control character. */
+        size_t size = 1;
+        while (size < rest.size && (rest.data[size] & 0xc0) == 0x80)
+            size++;
+        if (at + QUOTE_MAX > column) {
+            (void)fwrite(shown > 0 ? rest.data : " ", 1, shown > 0 ? shown : 1, stderr);
+            width += at < column ? 1 + (shown > 0 && (unsigned char)*rest.data >= 0xe3) : 0;
+        }
+        rest = (struct fl__bytes){rest.data + size, rest.size - size};
     }
     fprintf(stderr, "\n     %*s^\n", (int)width, "");
 }
