@@ -50,7 +50,7 @@ try_program() {
     began=$(date +%s%3N)
     expect 'Successfully installed' pip install --no-index "./${wheel##*/}"
     expect 'try  *fairlead cli set hello world' fairlead up
-    expect 'web  *http://127.0.0.1:7602' fairlead up
+    grep -q 'web  *http://127.0.0.1:7602' "$said" || fail "the program has no web page: $(cat "$said")"
     expect OK fairlead cli set hello world
     echo "a cluster answers $(($(date +%s%3N) - began)) ms after the start of pip install"
     expect 'Nothing is wrong' fairlead doctor
