@@ -16,10 +16,10 @@
 #define FL__CELL_ENDS ",;|\t" /* Between the cells of a table. */
 #define FL__TOKEN_SIZE 48
 
-enum fl__kind { FL__END, FL__LINE_END, FL__SEPARATOR, FL__COLON, FL__WORD, FL__GROUP, FL__OPEN, FL__CLOSE };
+enum fl__lexeme { FL__END, FL__LINE_END, FL__SEPARATOR, FL__COLON, FL__WORD, FL__GROUP, FL__OPEN, FL__CLOSE };
 
 struct fl__token {
-    enum fl__kind kind;
+    enum fl__lexeme kind;
     char sign;             /* The separator, or the opening bracket. */
     const char *start;     /* In the text, */
     size_t length;         /* with quotes and brackets. */
