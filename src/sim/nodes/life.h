@@ -54,6 +54,7 @@ struct fl__repair_costs {
     uint64_t boot;
     bool is_exempt;
     const struct fl__repair_costs *owed; /* The compaction under way must keep what this member lacks. */
+    fl_index newest;                     /* This node's newest snapshot when `owed` was found. */
 };
 
 struct fl__life_node {

@@ -66,12 +66,15 @@ static void check_compaction(struct fl__life_node *keeper)
     own->is_exempt = own->is_exempt || is_exempt(keeper);
     fl__wal_snapshots(node->wal, kept);
     const bool is_replaced = kept[1].index == 0 || node->snapshots.installed.index != 0;
-    const fl_index owed = own->owed ? own->owed->commit : 0, gone = fl__wal_compacted(node->wal);
+    /* A step in which another node opens may hold several snapshots, and `owed` is only about the first. */
+    const bool is_current = own->owed && kept[1].index <= own->newest;
+    const fl_index owed = is_current ? own->owed->commit : 0, gone = fl__wal_compacted(node->wal);
     if (owed != 0 && !own->is_exempt && !is_replaced && owed < gone)
         fail(keeper, "S12", "has compacted", owed);
     if (owed != 0 && owed < kept[1].index && owed >= gone)
         fl__mark(keeper->life->result, FL__MARK_LOG_KEPT);
     own->owed = node->snapshots.is_noting ? find_owed(keeper) : NULL;
+    own->newest = kept[0].index;
 }
 
 static void check_offers(const struct fl__life_node *leader)
