@@ -18,6 +18,7 @@
 #include "host/replication/lazy_sync.h"
 
 #include "host/node/host.h"
+#include "host/node/peer_state.h"
 #include "host/replication/tickets.h"
 
 #define WAIT_US ((fl_time_us)10000)
@@ -28,28 +29,17 @@
 #define MANY 8                           /* Entries under way at once. */
 #define UNSYNCED_MAX ((uint64_t)1 << 20) /* The most bytes that are delayed. */
 
-static bool is_near(const struct fl__slot *slot)
+static bool is_near(const struct fl_node *node, const struct fl__slot *slot)
 {
-    return slot->used && slot->is_up && slot->state.takes_part && !slot->state.is_full &&
-           slot->replica->round_trip_us != 0 && slot->replica->round_trip_us <= NEAR_US;
-}
-
-/* Whether the other members are a majority, without those that are far away. */
-static bool are_others_enough(const struct fl_node *node)
-{
-    uint64_t takes_part[FL_MEMBERS_MAX] = {0};
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        uint32_t place = is_near(slot) ? fl__roster_place(&node->roster, slot->member.id) : FL_MEMBERS_MAX;
-        if (place < node->roster.count)
-            takes_part[place] = 1;
-    }
-    return fl__roster_agree(&node->roster, takes_part) > 0;
+    (void)node;
+    return slot->state.takes_part && !slot->state.is_full && slot->replica->round_trip_us != 0 &&
+           slot->replica->round_trip_us <= NEAR_US;
 }
 
 static bool begin(struct fl__lazy_sync *lazy, const struct fl_node *node)
 {
-    if (lazy->most < MANY || node->now < lazy->paused_until || !are_others_enough(node))
+    if (lazy->most < MANY || node->now < lazy->paused_until ||
+        !fl__peer_state_has_majority(node, false, is_near))
         return false;
     lazy->since = lazy->probe_at = node->now;
     lazy->probe = node->status.last;

@@ -21,6 +21,7 @@ static bool is_cheaper(const struct fl_node *node, fl_index prev, fl_index last)
                                                                     margin;
 }
 
+/* A member with a choice in this term gets no entries for now. That includes the member being repaired. */
 static bool stores_entries(const struct fl_node *node, const struct fl__slot *slot)
 {
     return fl__peer_state_stores(&slot->state) && slot->replica->choice.term != node->status.term;

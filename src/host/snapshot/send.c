@@ -148,7 +148,8 @@ static bool is_outdated(const struct sender *sender)
            (peer.match < node->snapshots.told || peer.match < sender->slot->replica->choice.offered);
 }
 
-/* A member with a running transfer is offered the same snapshot again; any other one gets the usual one. */
+/* A member with a running transfer is offered the same snapshot again. Any other member is offered the one
+ * that fl__snapshot_files_offered() names. */
 static void prepare_offer(struct fl_node *node, struct fl__slot *slot)
 {
     struct sender *sender = sender_of(node, slot);
