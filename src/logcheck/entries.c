@@ -331,7 +331,8 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
 {
     const struct fl_log_row *row = reader->row = &reader->logs->rows[server];
     bool has_lines = false;
-    uint32_t gaps = 0; /* Between terms: 1 for a blank, and 2 for a separator. */
+    enum { SIGN = 1, NARROW = 2, WIDE = 4, PADDING = NARROW | WIDE }; /* Padding aligns longer terms. */
+    uint32_t kinds = SIGN | PADDING; /* What all gaps between the terms may be; 0: they are mixed. */
     for (struct fl__token token, last = {0}; (token = fl__peek_token(text)).kind != FL__END;) {
         if (token.kind == FL__SEPARATOR || token.kind == FL__LINE_END) {
             (void)fl__take_token(&text);
@@ -348,23 +349,24 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
             last.kind = FL__END;
         } else {
             const struct fl__token before = last;
+            const size_t width = (size_t)(token.start - text.start) + token.length; /* With its blanks. */
+            const bool is_wide = width > 4 && fl_word_is((struct fl_word){text.start, 4}, "    ");
             const struct fl_word entry = take_entry(reader, server, &text, &last);
-            const bool is_number = fl__is_term(&token) && entry.length == token.length;
-            if (fl__is_term(&token) && row->last > 0)
-                gaps |= before.kind == FL__SEPARATOR ? 2 : fl__is_term(&before) ? 1 : 0;
+            const bool is_term = fl__is_term(&token), is_number = is_term && entry.length == token.length;
+            if (is_term && row->last > 0 && (before.kind == FL__SEPARATOR || fl__is_term(&before)))
+                kinds &= before.kind != FL__WORD ? SIGN : is_wide ? WIDE : width > 3 ? PADDING : NARROW;
             /* The last number in "1 1 (leader) 2" or "1:add 5" may belong to what stands before it. */
             if (is_number && row->last > 0 && !reader->has_server_columns &&
                 (before.kind == FL__END ||
                  (before.kind == FL__WORD && !fl__is_term(&before) && !(reader->ended >> server & 1))))
                 fl__refuse(reader, FL__SAY_STRAY_NUMBER, &token, 0);
-            reader->has_arrows |= row->last > 0 && token.arrow != 0;
-            reader->has_others |= row->last > 0 && token.arrow == 0;
+            *(token.arrow != 0 ? &reader->has_arrows : &reader->has_others) |= row->last > 0;
             if (is_empty(entry))
                 reader->ended |= 1u << server;
             else
                 fl__read_entry(reader, server, entry);
             /* An arrow that is not one of a chain may stand between a log and what becomes of it. */
-            if (gaps == 3 || (reader->has_arrows && (reader->has_others || reader->known.longest < 3)))
+            if (kinds == 0 || (reader->has_arrows && (reader->has_others || reader->known.longest < 3)))
                 fl__refuse(reader, FL__SAY_MIXED, &token, 0);
         }
     }

@@ -39,7 +39,6 @@ struct fl__token fl__take_token(struct fl_word *text);
 struct fl__token fl__take_value(struct fl_word *text);
 /* The text up to the next of these separators, or to the end of the line. The separator is taken too. */
 struct fl_word fl__take_part(struct fl_word *text, const char *separators);
-bool fl__has_separator(struct fl_word text, const char *separators);
 
 /* `words` are separated by blanks, and in lower case. */
 bool fl__token_is(const struct fl__token *token, const char *words);
@@ -73,6 +72,11 @@ static inline bool fl__is_term(const struct fl__token *token)
 {
     uint64_t term, count;
     return token->kind == FL__WORD && fl__word_terms(fl_word_of(token->word), &term, &count);
+}
+
+static inline bool fl__has_separator(struct fl_word text, const char *separators)
+{
+    return fl__take_part(&(struct fl_word){text.start, text.length}, separators).length < text.length;
 }
 
 static inline struct fl__token fl__peek_token(struct fl_word text)

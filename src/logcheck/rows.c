@@ -48,15 +48,12 @@ static struct fl_word take_bare_name(const struct fl__reader *reader, struct fl_
     struct fl_word rest = *text;
     const struct fl__token first = fl__take_token(&rest);
     struct fl_word inside = first.inside, after = rest;
+    const struct fl__token word = first.kind == FL__GROUP ? fl__take_token(&inside) : first;
     if (reader->has_name_column && fl__has_separator(*text, FL__CELL_ENDS)) {
-        after = *text;
-        rest =
-            fl__between(text->start + fl__take_part(&after, FL__CELL_ENDS).length, rest.start + rest.length);
-    } else if (first.kind == FL__GROUP) {
-        const struct fl__token word = fl__take_token(&inside);
-        if (first.sign != '(' || !is_name(&word) || fl__take_token(&inside).kind != FL__END)
-            rest = *text;
-    } else if (!is_name(&first)) {
+        const size_t size = fl__take_part(&(struct fl_word){text->start, text->length}, FL__CELL_ENDS).length;
+        rest = (struct fl_word){text->start + size, text->length - size};
+    } else if (!is_name(&word) ||
+               (first.kind == FL__GROUP && (first.sign != '(' || fl__peek_token(inside).kind != FL__END))) {
         rest = *text;
     } else if (fl__token_is(&first, FL__SERVER_WORDS)) {
         const struct fl__token number = fl__take_token(&after), next = fl__peek_token(after);
@@ -68,7 +65,6 @@ static struct fl_word take_bare_name(const struct fl__reader *reader, struct fl_
         after.start > rest.start)
         rest = after;
     /* The first "t1" in "t1 t1 t2" is an entry. */
-    const struct fl__token word = first.kind == FL__GROUP ? fl__peek_token(first.inside) : first;
     if (reader->known.shape.has_term && fl__token_has_only(&word, FL__TERM_WORDS " " FL__DIGITS))
         rest = *text;
     const struct fl_word name = fl__between(text->start, rest.start);

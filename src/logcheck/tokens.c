@@ -191,11 +191,6 @@ struct fl_word fl__take_part(struct fl_word *text, const char *separators)
     }
 }
 
-bool fl__has_separator(struct fl_word text, const char *separators)
-{
-    return fl__take_part(&(struct fl_word){text.start, text.length}, separators).length < text.length;
-}
-
 /* -------------------------------------------------------------------------------------------------- words */
 
 /* The length of the first of these words with which the text begins, or which it is; 0 if there is none. */

@@ -108,9 +108,13 @@ TEST(test_arrows_and_wide_gaps_between_entries_begin_no_remark)
         "a: (add 2)  (cmp 2)  (ret 5)\nb: (add 2)",
         "a: term 2 ← term 2 ← term 5\nb: term 2   ends at 1",
         "a: 2 add, 2  cmp, 5 ret\nb: 2 add   ← ends at 1",
+        "a: 2      2     5\nb: 2",
+        "a: 2 2  5\nb: 2",
     };
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
         assert_read(texts[k], "a: 2 2 5\nb: 2\n");
+    assert_read("a: 1    1    10   1000 1000", "a: 1 1 10 1000 1000\n");
+    assert_read("a:    1    1   10 1000 1000", "a: 1 1 10 1000 1000\n");
 }
 
 TEST(test_a_remark_that_may_be_a_part_of_the_logs_is_refused)
@@ -152,6 +156,8 @@ TEST(test_mixed_separators_are_refused_and_not_joined)
         "a: 1→2 2→2 3→5",
         "a: 2 2 5\nb: 2 ← 2 are missing",
         "a: 2 2、2 2 5",
+        "a: 2 2     2 2 5",
+        "a: 2 2 5\nb: 2      2 2",
     };
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
         assert_refused(texts[k], "in the same way");
