@@ -169,6 +169,8 @@ const en = {
   'kind.c': 'command',
   'kind.n': "a leader's empty entry",
   'kind.m': 'members',
+  'kind.m.joint': 'joint',
+  'kind.m.new': 'new',
 
   'table.caption': 'The logs of all nodes; committed up to entry {0}',
   'table.marks': 'An entry is its term: ✓ committed, ◌ not committed. – missing, · older than what is shown, ▣ in a snapshot, ? not known here.',
@@ -527,6 +529,8 @@ const zh = {
   'kind.c': '命令',
   'kind.n': '领导者的空条目',
   'kind.m': '成员',
+  'kind.m.joint': '联合',
+  'kind.m.new': '新',
 
   'table.caption': '所有节点的日志；已提交到条目 {0}',
   'table.marks': '条目以任期表示：✓ 已提交，◌ 未提交。– 缺失，· 早于所显示的部分，▣ 在快照中，? 此处未知。',

@@ -547,9 +547,15 @@ function drawCell(group, cell, shown, page) {
   set(parts.dot, { visibility: cell.durable ? 'hidden' : 'visible', cx: width - 5 });
   set(parts.digit, { x: middle, y: isBelow ? 14 : 19 });
   set(parts.words, isBelow ? { x: middle, y: 24, class: 'words below' } : { x: digits + 6, y: 18, class: 'words' });
-  say(parts.words, words.length > shown.letters ? `${words.slice(0, shown.letters - 1)}…` : words);
+  const whole = words && textOf(cell, page);
+  say(parts.words, whole.length > shown.letters ? `${whole.slice(0, shown.letters - 1)}…` : whole);
   say(parts.digit, cell.term ? String(cell.term) : cell.state === 'folded' ? '·' : cell.state === 'unseen' ? '?' : '');
   say(parts.title, describe(cell, page));
+}
+
+// The names that the stories give their configurations are translated. All other text of an entry is data.
+function textOf({ kind, text }, page) {
+  return kind === 'm' && ['joint', 'new'].includes(text) ? page.t(`kind.m.${text}`) : text;
 }
 
 export function describe(cell, page) {
@@ -557,7 +563,7 @@ export function describe(cell, page) {
   if (cell.term === 0) return page.t(`cell.${cell.state}`, cell.index);
   const words = [
     page.t('cell.entry', cell.index, cell.term),
-    cell.text || page.t(`kind.${cell.kind}`),
+    textOf(cell, page) || page.t(`kind.${cell.kind}`),
     page.t(`cell.${cell.state}`),
   ];
   if (!cell.durable) words.push(page.t('cell.undurable'));
@@ -684,9 +690,9 @@ function tableCell(cell, page) {
   const mark = { committed: '✓', uncommitted: '◌', missing: '–', folded: '·', unseen: '?', saved: '▣' }[cell.state];
   return h(
     'td',
-    { class: `cell ${cell.state} ${termClass(cell.term)}`, title: cell.text || null },
+    { class: `cell ${cell.state} ${termClass(cell.term)}`, title: textOf(cell, page) || null },
     h('span', { 'aria-hidden': 'true' }, cell.term ? `${cell.term} ${mark}` : mark),
-    cell.text ? h('small', { 'aria-hidden': 'true' }, cell.text) : null,
+    cell.text ? h('small', { 'aria-hidden': 'true' }, textOf(cell, page)) : null,
     h('span', { class: 'unseen' }, describe(cell, page)),
   );
 }
