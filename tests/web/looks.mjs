@@ -247,6 +247,16 @@ for (const language of ['en', 'zh'])
     await tab.close();
   });
 
+await check('on a telephone, a broken rule is in sight, and covers nothing of the picture', async () => {
+  const tab = await openStill(375, 667, 'en');
+  await openPlayground(tab, server.site, 'membership-changes');
+  await (await find(tab, 'button', /S5 leads term 2 as well$/)).press('Enter');
+  await tab.waitForSelector('.guide:not(.tells) .guide-words::-p-text(two leaders)');
+  assert.ok(await (await tab.$('.verdict .broken')).evaluate(isSeen));
+  assert.deepEqual((await tab.evaluate(measureReading)).covered, []);
+  await tab.close();
+});
+
 await check('at 1366 x 768 Figures 8 and 10 are whole, and configurations have their names', async () => {
   const tab = await openStill(1366, 768, 'en');
   const follow = async (lesson, link, words) => {
@@ -257,8 +267,10 @@ await check('at 1366 x 768 Figures 8 and 10 are whole, and configurations have t
   };
   await follow('repairing-inconsistent-logs', /\(d\)$/, 'all three vote');
   await follow('membership-changes', /is refused$/, 'The same split');
-  const names = await tab.$$eval('.matrix .row:last-child .words', (all) => all.map((one) => one.textContent));
-  assert.deepEqual(names, ['', 'joint', 'new']);
+  const names = () => tab.$$eval('.matrix .row:last-child .words', (all) => all.map((one) => one.textContent));
+  assert.deepEqual(await names(), ['', 'joint', 'new']);
+  await press(tab, '中文');
+  await until('the Chinese names', async () => (await names()).join() === ',联合,新');
   await tab.close();
 });
 
