@@ -41,8 +41,9 @@ const searches = [
   ['joint consensus', /6-membership-changes/],
 ];
 if ((await tab.content()).includes('mkdocs-material-8.'))
-  searches.push(['backup restore', /subcommands.*#backup-restore$/], ['--tls-ca', /tls/]);
-else console.log("skipped: two searches, which need Debian 12's version of the theme");
+  searches.push(['backup restore', /subcommands.*#backup-restore$/], ['--tls-ca', /tls/],
+    ['@fairlead.write', /library\/python\.html/]);
+else console.log("skipped: three searches, which need Debian 12's version of the theme");
 for (const [query, wanted] of searches)
   await check(`the search finds ${query}`, async () => {
     await tab.click('.md-search__input', { count: 3 });

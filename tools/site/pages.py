@@ -51,6 +51,8 @@ def relative(document: str, address: str) -> str:
 
 def highlighted(match: re.Match[str]) -> str:
     code = highlight(html.unescape(match[2]), get_lexer_by_name(match[1]), HtmlFormatter(nowrap=True))
+    # The search ends a word at each tag, and would not find fairlead.write.
+    code = re.sub(r'fairlead</span><span class="o">\.</span><span class="\w+">', "fairlead.", code)
     return f'<div class="highlight"><pre><code>{code}</code></pre></div>'
 
 
