@@ -679,8 +679,10 @@ static void think(struct fl_io_op *op)
         connect_now(client);
         return;
     }
+    /* The client pauses before it connects, and again before it sends. That time is not the node's. */
+    const fl_time_us patience_us = PATIENCE_US + 4 * client->redis->life->plan.think_us;
     bool is_stuck =
-        client->asked_count + client->login_replies > 0 && now_of(client) - client->asked_at > PATIENCE_US;
+        client->asked_count + client->login_replies > 0 && now_of(client) - client->asked_at > patience_us;
     bool is_fickle = !client->is_bound && fl__chance_is(chance_of(client), FICKLE_CHANCE);
     if ((is_stuck && !client->is_patient) || is_fickle) {
         hang_up(client);
