@@ -42,8 +42,8 @@ const searches = [
 ];
 if ((await tab.content()).includes('mkdocs-material-8.'))
   searches.push(['backup restore', /subcommands.*#backup-restore$/], ['--tls-ca', /tls/],
-    ['@fairlead.write', /library\/python\.html/]);
-else console.log("skipped: three searches, which need Debian 12's version of the theme");
+    ['--no-open', /subcommands/], ['@fairlead.write', /library\/python\.html/]);
+else console.log("skipped: four searches, which need Debian 12's version of the theme");
 for (const [query, wanted] of searches)
   await check(`the search finds ${query}`, async () => {
     await tab.click('.md-search__input', { count: 3 });

@@ -21,4 +21,4 @@ theme:
       toggle: {icon: material/weather-sunny, name: Light colours}
 plugins:
   - search:
-      separator: '[\s\-,:;/=*@()\[\]"]+'
+      separator: '[\s,:;/=*@()\[\]"]+'
