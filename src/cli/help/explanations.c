@@ -31,8 +31,9 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_FILE, "error", "a file cannot be used",
      "A file that the command line or a setting names cannot be read or written, or its content cannot be used. "
      "Nothing was done.",
-     "The path is wrong, or the user who runs fairlead may not read the file.",
-     "Check the path and the permissions. A password file must have the password in its first line."},
+     "The path is wrong, the user who runs fairlead may not read the file, or the content has another form.",
+     "If the message names a line, correct that line. Otherwise check the path and the permissions. A password "
+     "file must have the password in its first line."},
     {FL__CODE_SERVE, "error", "the node did not start",
      "The message gives the cause. The data in its directory was not changed. If the directory was new, it "
      "may contain the node's identity now.",
