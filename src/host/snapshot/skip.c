@@ -50,7 +50,7 @@ static int skip_everywhere(struct fl_node *node, fl_index index, bool is_forced,
     const bool is_listed = fl__roster_skip_of(&node->roster, index) != NULL;
     if (node->status.role != FL_LEADER)
         return fl__report(report, FL_ENOTLEADER, "%s does not lead", node->identity.name);
-    /* A repeated request succeeds, unless the entry has stopped this node even without its command. */
+    /* A repeated request succeeds, unless the entry has stopped this node as a tick, without its command. */
     const bool is_still_fatal = node->fatal.halt.index == index && node->fatal.halt.is_tick;
     if (is_listed && !is_still_fatal)
         return FL_OK;

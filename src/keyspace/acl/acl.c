@@ -60,7 +60,7 @@ struct fl__user *fl__user_create(struct fl__bytes name, fl_index born)
     struct fl__selector *own = user->selectors;
     own->has_all_keys = own->has_all_channels = own->has_all_commands = true;
     memset(own->allowed, 0xff, sizeof own->allowed);
-    user->is_on = user->is_free = user->has_file_password = true;
+    user->is_on = user->is_free = user->admits_unknown = true;
     return user;
 }
 
@@ -229,7 +229,7 @@ size_t fl__users_size(const struct fl__users *users)
 bool fl__users_are_untouched(const struct fl__users *users)
 {
     const struct fl__user *user = users->list[0];
-    return users->count == 1 && user->is_on && user->is_free && user->has_file_password &&
+    return users->count == 1 && user->is_on && user->is_free && user->admits_unknown &&
            user->passwords.count == 0 && user->file_records.count == 0 && user->selector_count == 1 &&
            user->sanitizes == FL__SANITIZE_UNSAID && !user->tracks_files;
 }

@@ -39,10 +39,10 @@ struct fl__user {
     /* The entry that created it. A later user of that name is another user. 0: the default user. */
     fl_index born;
     bool is_on, needs_no_password;
-    bool has_file_password; /* The default user: a password file can bring in a password that is not known. */
-    bool tracks_files;      /* The rule of acl_file.h applies, and not that of the levels below 15. */
-    bool is_closed;         /* With tracks_files: a password was removed, so having none opens no node. */
-    bool is_free;           /* Everything is allowed. */
+    bool admits_unknown; /* The default user: a password file can bring in a password that is not known. */
+    bool tracks_files;   /* The rule of acl_file.h applies, and not that of the levels below 15. */
+    bool is_closed;      /* With tracks_files: a password was removed, so having none opens no node. */
+    bool is_free;        /* Everything is allowed. */
     enum fl__sanitizes sanitizes;
     struct fl__text_list passwords;    /* fl__sha256_text() of each. */
     struct fl__text_list file_records; /* acl_file.h: replaced and revoked passwords. */

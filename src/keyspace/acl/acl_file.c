@@ -8,6 +8,24 @@
 
 /* --------------------------------------------------------------------------------------- storing a record */
 
+/* From level 15: dates and revocations each have a limit, and the oldest of the same sort gives way. Once a
+ * revocation is forgotten, any unknown password may be the revoked one, so files can bring in no new one. */
+static void make_room(struct fl__user *user, bool is_revocation)
+{
+    struct fl__bytes text;
+    size_t oldest = 0, count = 0;
+    char mark;
+    for (size_t at = 0, start = 0; fl__text_list_next(&user->file_records, &at, &mark, &text); start = at) {
+        if ((mark == FL__FILE_REVOKED) == is_revocation && count++ == 0)
+            oldest = start;
+    }
+    if (count < FL__FILE_KIND_MAX || !fl__text_list_next(&user->file_records, &oldest, &mark, &text))
+        return;
+    fl__text_list_remove(&user->file_records, &oldest);
+    if (is_revocation)
+        user->admits_unknown = false;
+}
+
 /* Levels 13 and 14: all kinds share one limit. The oldest date gives way, or else the oldest revocation. */
 static void make_room_at_level_14(struct fl__text_list *records)
 {
@@ -23,31 +41,14 @@ static void make_room_at_level_14(struct fl__text_list *records)
     (void)fl__hashes_remove(records, chosen.hash);
 }
 
-/* From level 15: dates and revocations each have a limit, and the oldest of the same sort gives way. Once a
- * revocation is forgotten, any unknown password may be the revoked one, so files can bring in no new one. */
-static void make_room(struct fl__user *user, bool is_revocation)
-{
-    struct fl__bytes text;
-    size_t oldest = 0, count = 0;
-    char mark;
-    for (size_t at = 0, start = 0; fl__text_list_next(&user->file_records, &at, &mark, &text); start = at) {
-        if ((mark == FL__FILE_REVOKED) == is_revocation && count++ == 0)
-            oldest = start;
-    }
-    if (count < FL__FILE_KIND_MAX || !fl__text_list_next(&user->file_records, &oldest, &mark, &text))
-        return;
-    fl__text_list_remove(&user->file_records, &oldest);
-    user->has_file_password &= !is_revocation;
-}
-
 bool fl__user_put_record(struct fl__user *user, struct fl__file_record record)
 {
     struct fl__text_list *records = &user->file_records;
     struct fl__file_record known;
     char text[FL__FILE_RECORD_SIZE];
     /* A password that ACL SETUSER has added ends too, when it leaves the files or is revoked. */
-    if (record.kind != FL__FILE_NEW)
-        user->is_closed |= fl__hashes_remove(&user->passwords, record.hash) && user->tracks_files;
+    const bool was_added = record.kind != FL__FILE_NEW && fl__hashes_remove(&user->passwords, record.hash);
+    user->is_closed |= was_added && user->tracks_files;
     if (fl__file_records_find(records, record.hash, &known)) {
         if (known.kind == FL__FILE_REVOKED)
             return true;
@@ -77,7 +78,7 @@ bool fl__user_admits(const struct fl__user *user, const char *hash)
     struct fl__file_record record;
     if (fl__file_records_find(&user->file_records, hash, &record))
         return record.kind != FL__FILE_REVOKED;
-    if (user->has_file_password)
+    if (user->admits_unknown)
         return true;
     /* An unknown password may be a revoked one. */
     return user->tracks_files &&
@@ -86,7 +87,7 @@ bool fl__user_admits(const struct fl__user *user, const char *hash)
 
 bool fl__user_is_open(const struct fl__user *user)
 {
-    return user->has_file_password && user->passwords.count == 0 && !user->is_closed;
+    return user->admits_unknown && user->passwords.count == 0 && !user->is_closed;
 }
 
 static bool is_in_overlap(const struct fl__file_record *record, int64_t now_s)
@@ -162,7 +163,7 @@ static bool add_accepted(const struct fl__user *user, const struct fl__own_file 
 bool fl__user_list_passwords(const struct fl__user *user, const struct fl__own_file *own,
                              struct fl__text_list *out)
 {
-    const bool uses_files = !user->needs_no_password && (user->has_file_password || user->tracks_files) &&
+    const bool uses_files = !user->needs_no_password && (user->admits_unknown || user->tracks_files) &&
                             (own->has_password || !fl__user_is_open(user));
     struct fl__bytes hash;
     char mark;

@@ -276,7 +276,7 @@ void fl__acl_measure(struct fl__acl_extent *extent, struct fl__bytes rule)
 static void forget_files(struct fl__user *user)
 {
     fl__text_list_release(&user->file_records);
-    user->has_file_password = false;
+    user->admits_unknown = false;
 }
 
 static bool revoke_one(struct fl__user *user, const char *hash)
@@ -340,7 +340,7 @@ static const char *remove_password(struct fl__user *user, const char *hash, bool
     const bool has_record = fl__file_records_find(&user->file_records, hash, &record) ||
                             fl__file_records_find(&user->file_holders, hash, &record);
     /* At levels 13 and 14, the current password of a file takes all files with it. */
-    if (!user->tracks_files && user->has_file_password && is_of_file &&
+    if (!user->tracks_files && user->admits_unknown && is_of_file &&
         (!has_record || record.kind == FL__FILE_NEW)) {
         forget_files(user);
         return NULL;

@@ -100,7 +100,7 @@ void fl__user_print(const struct fl__user *user, struct fl__reply *out)
     put(out, user->is_on ? "on " : "off ");
     if (user->needs_no_password)
         put(out, "nopass ");
-    if (user->has_file_password)
+    if (user->admits_unknown)
         put(out, FILE_RULE " ");
     if (user->tracks_files)
         put(out, user->is_closed ? TRACKS_RULE " " CLOSED_RULE " " : TRACKS_RULE " ");
@@ -177,17 +177,17 @@ static int parse_rules(struct fl__user *user, struct fl__bytes rules)
     user->sanitizes = FL__SANITIZE_UNSAID;
     while (error == NULL && take_rule(&rules, &rule)) {
         if (fl__bytes_equal(rule, fl__bytes_of(FILE_RULE)))
-            user->has_file_password = has_file_rule = true;
+            user->admits_unknown = has_file_rule = true;
         else if (fl__bytes_equal(rule, fl__bytes_of(TRACKS_RULE)))
-            user->has_file_password = user->tracks_files = true; /* The user admits its stored records. */
+            user->admits_unknown = user->tracks_files = true; /* The user admits its stored records. */
         else if (fl__bytes_equal(rule, fl__bytes_of(CLOSED_RULE)))
             user->is_closed = true;
-        else if (rule.size == 1 + FL__SHA256_TEXT_SIZE && rule.data[0] == '#' && user->has_file_password)
+        else if (rule.size == 1 + FL__SHA256_TEXT_SIZE && rule.data[0] == '#' && user->admits_unknown)
             error = add_beside_files(user, rule);
         else
             error = fl__user_set(user, rule);
     }
-    user->has_file_password &= has_file_rule;
+    user->admits_unknown &= has_file_rule;
     if (error == NULL)
         return FL_OK;
     return strcmp(error, FL__ACL_NO_MEMORY) == 0 ? FL_ENOMEM : FL_EVERSION;

@@ -13,7 +13,7 @@ struct fl__selector;
 struct fl__user;
 struct fl__users;
 
-/* The rules of a user. With has_file_password, they include some that only snapshots have. */
+/* The rules of a user. With admits_unknown, they include some that only snapshots have. */
 void fl__user_print(const struct fl__user *user, struct fl__reply *out);
 void fl__selector_print_keys(const struct fl__selector *selector, struct fl__reply *out);
 void fl__selector_print_channels(const struct fl__selector *selector, struct fl__reply *out);

@@ -189,7 +189,7 @@ static bool show_user(struct fl__call *call, const struct fl__user *user, struct
 {
     const struct fl__own_file *own = fl__store_own_file(call->store);
     *out = *user;
-    out->has_file_password = out->tracks_files = false;
+    out->admits_unknown = out->tracks_files = false;
     out->file_records = out->file_holders = (struct fl__text_list){0};
     out->needs_no_password |= !own->has_password && fl__user_is_open(user);
     if (fl__user_list_passwords(user, own, &out->passwords))

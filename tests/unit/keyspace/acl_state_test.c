@@ -103,7 +103,7 @@ static void expect_same_after_loading(struct fl__store *store)
     struct fl__store *loaded = fl__store_create(&fl__commands, 1);
     assert_int_equal(load(loaded, &picture, picture.size, 1000), FL_OK);
     const struct fl__user *user = fl__store_users(store)->plain, *again = fl__store_users(loaded)->plain;
-    assert_int_equal(again->has_file_password, user->has_file_password);
+    assert_int_equal(again->admits_unknown, user->admits_unknown);
     assert_int_equal(again->passwords.count, user->passwords.count);
     assert_int_equal(again->file_records.count, user->file_records.count);
     assert_int_equal(fl__store_hash(loaded), fl__store_hash(store));
