@@ -131,18 +131,24 @@ static void vote_slowly(struct single *single, fl_time_us save_us)
     assert_null(single_sent(single, FL_MSG_PREVOTE_REPLY, 3, 0));
 }
 
-/* Replica 3 asks for a pre-vote in vain, and the voter saves its vote again in so much time. */
+/* Replica 3 asks for a pre-vote in vain, and the voter saves its vote again in so much time. A slow voter may do
+ * that several times. */
 static void probe(struct single *single, fl_time_us save_us)
 {
     const struct fl_message prevote = votes_prevote(3, TERM + 1, 0, 0);
-    const fl_ticket before = single->ticket;
     assert_null(votes_ask(single, &prevote));
-    const struct fl_persist *persist = &single_last(single, FL_WORK_PERSIST)->persist;
-    assert_true(persist->is_vote && persist->term == TERM && persist->vote == 2);
-    pass(single, save_us);
-    assert_null(votes_ask(single, &prevote));
-    assert_int_equal(single->ticket, before + 1);
-    single_persist(single);
+    for (int left = save_us > 0 ? 20 : 1; left > 0; left--) {
+        const fl_ticket ticket = single->ticket;
+        const struct fl_persist *persist = &single_last(single, FL_WORK_PERSIST)->persist;
+        assert_true(persist->is_vote && persist->term == TERM && persist->vote == 2);
+        pass(single, save_us);
+        assert_null(votes_ask(single, &prevote));
+        assert_int_equal(single->ticket, ticket);
+        single_persist(single);
+        if (votes_ask(single, &prevote) != NULL)
+            return;
+    }
+    fail_msg("the voter goes on probing");
 }
 
 static bool grants_prevote(struct single *single)
