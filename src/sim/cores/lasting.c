@@ -17,7 +17,7 @@ struct lasting {
     struct fl_member list[FL_WORLD_NODES_MAX];
     struct fl_members members;
     uint32_t able, looping; /* Sets of nodes. */
-    fl_time_us timeout_us, slowest_sync_us;
+    fl_time_us timeout_us, slowest_sync_us, slowest_link_us;
 };
 
 static void act(struct lasting *lasting, struct fl__act act)
@@ -103,7 +103,9 @@ static void maybe_disable_link(struct lasting *lasting, uint32_t from, uint32_t 
         return;
     }
     const uint64_t cuts = fl__chance_below(&lasting->dice, 4);
-    if (cuts >= 1)
+    if (cuts == 0)
+        lasting->slowest_link_us = fl__max(lasting->slowest_link_us, *delay_us);
+    else
         act(lasting, (struct fl__act){.kind = FL__ACT_LINK, .node = from, .peer = to});
     if (cuts >= 2)
         act(lasting, (struct fl__act){.kind = FL__ACT_LINK, .node = to, .peer = from});
@@ -148,7 +150,7 @@ static fl_index longest_log(const struct fl_world *world)
 
 /* An election may be won by a voter that cannot commit, which then waits for the stall limit. An election and
  * a lasting leadership each take a few syncs. With the smallest windows, each entry that a needed voter lacks
- * takes a sync and a round trip. */
+ * takes a sync and a round trip. A leader with a hung disk may need a voter behind a slow link. */
 static fl_time_us bound_us(const struct lasting *lasting)
 {
     const struct fl_world *world = lasting->cores->world;
@@ -156,8 +158,9 @@ static fl_time_us bound_us(const struct lasting *lasting)
     for (uint32_t n = 0; n < world->count; n++)
         if (lasting->able >> n & 1)
             shortest = fl__min(shortest, world->nodes[n].applied);
-    return ((uint64_t)ELECTIONS * FL__STALL_TIMEOUTS + longest_log(world) - shortest) *
-           (lasting->timeout_us + lasting->slowest_sync_us);
+    const fl_time_us step_us = lasting->timeout_us + lasting->slowest_sync_us;
+    return (uint64_t)ELECTIONS * FL__STALL_TIMEOUTS * step_us +
+           (longest_log(world) - shortest) * (step_us + 2 * lasting->slowest_link_us);
 }
 
 /* One client, which has a write and a read open at the leader. */
