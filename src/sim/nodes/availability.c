@@ -31,6 +31,7 @@
 #define TIMER_US_MIN (40 * FL__MILLISECOND)
 
 #define WRITE_SIZE 16
+#define FIRST_WRITE_SYNCS 5 /* A new leader stores its first entry, and then a write in a new log file. */
 #define CONNECT_US                                                                                           \
     (4 * FL__SECOND) /* An attempt that began before the link was healed, a pause, a greeting. */
 #define THINK_PART 4 /* Clients pause for this part of the election time-out, also before they reconnect. */
@@ -464,8 +465,12 @@ static void write_at(struct recovery *recovery, struct fl__life_node *node, stru
 
 /* New writes wait behind earlier commands that the leader's log has not taken: the log has no room for one
  * of them, or the leader still commits others. */
-static void watch_leader(struct recovery *recovery, const struct fl_node *node, bool *is_delayed)
+static void watch_leader(struct recovery *recovery, const struct fl__life_node *leader, bool *is_delayed)
 {
+    const struct fl_node *node = leader->node;
+    /* A transfer may name a member whose disk is still slow. */
+    is_delayed[FL__DELAY_LEADER] = recovery->transfer_last != 0 && node->status.durable < node->status.last &&
+                                   recovery->life->lasting.node_sync_us[leader->number] > 0;
     is_delayed[FL__DELAY_SPACE] |= node->snapshots.full_at == node->status.last;
     is_delayed[FL__DELAY_BACKLOG] |= node->status.commit > recovery->commit && fl__forward_incoming(node) > 0;
     recovery->commit = node->status.commit;
@@ -488,7 +493,7 @@ static struct fl__outage_step run_writes(void *context, fl_time_us duration_us)
             write_at(recovery, node, &step);
     }
     if (leader >= 0)
-        watch_leader(recovery, life->nodes[leader].node, step.is_delayed);
+        watch_leader(recovery, &life->nodes[leader], step.is_delayed);
     life->tenant->check_service(life, recovery->healed);
     fl__life_run(life, now + duration_us, UINT64_MAX);
     return step;
@@ -532,6 +537,8 @@ static void set_budgets(const struct fl_sim_life *life, fl_index backlog, fl_tim
         budgets_us[FL__DELAY_SPACE] += plan->count * FULL_LOG_US;
     if (budgets_us[FL__DELAY_SPACE] > 0 && (plan->has_replicas || life->machine.on_disk))
         budgets_us[FL__DELAY_SPACE] += LAST_RETRY_US; /* The simulator lets their saves and syncs fail. */
+    budgets_us[FL__DELAY_LEADER] =
+        fl__min(FIRST_WRITE_SYNCS * life->lasting.sync_us, FL__STALL_TIMEOUTS * plan->election_timeout_us);
     /* With the smallest windows, each entry or piece takes a round trip, four file operations and a poll. */
     budgets_us[FL__DELAY_BACKLOG] =
         (backlog + (uint64_t)plan->count * WAITING_COMMANDS + size / PIPE_SIZE_MIN) *
