@@ -350,6 +350,8 @@ static fl_term find_calm(const struct fl_sim_life *life)
         const struct fl__life_node *node = &life->nodes[n];
         if (!(life->healthy >> n & 1) || node->power != FL__POWER_ON)
             return 0;
+        if (node->server->availability.unavailable_since != 0) /* It may just have closed connections. */
+            return 0;
         struct fl_node_status status = fl__node_status_of(node);
         bool is_one = n == 0 || (status.term == term && status.leader == leader && status.last == last);
         if (!status.ready || status.damaged || !is_one || status.log_room != FL_OK ||
