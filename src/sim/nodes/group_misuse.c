@@ -5,6 +5,7 @@
 #include "host/node/host.h"
 #include "host/snapshot/receive.h"
 #include "sim/common/sim.h"
+#include "sim/nodes/group_process.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/neighbors.h"
 #include "sim/nodes/power.h"
@@ -275,8 +276,11 @@ void fl__group_misuse_limit(const struct fl__misuse_row *row, struct fl_groups_o
 
 void fl__group_misuse_prepare(struct fl_sim_life *life)
 {
-    if (life->is_hurt)
+    if (life->is_hurt && life->misuse.row) {
         life->misuse = (struct fl__group_misuse){0};
+        for (uint32_t n = 0; n < life->plan.count; n++)
+            fl__group_process_lift_log_limit(&life->nodes[n]);
+    }
     const struct fl__misuse_row *row = life->misuse.row;
     if (!row)
         return;
