@@ -131,8 +131,8 @@ static void vote_slowly(struct single *single, fl_time_us save_us)
     assert_null(single_sent(single, FL_MSG_PREVOTE_REPLY, 3, 0));
 }
 
-/* Replica 3 asks for a pre-vote in vain, and the voter saves its vote again in so much time. A slow voter may do
- * that several times. */
+/* Replica 3 asks for a pre-vote in vain, and the voter saves its vote again in so much time. A slow voter may
+ * do that several times. */
 static void probe(struct single *single, fl_time_us save_us)
 {
     const struct fl_message prevote = votes_prevote(3, TERM + 1, 0, 0);
