@@ -1,6 +1,7 @@
 #!/bin/sh
 # costs.sh - counts instructions with callgrind, and fails if a load takes 5 % more than in the last release. The release check runs it.
-# Each load runs on one member with libuv, under the clock of costs_clock.c, so the counts do not depend on the machine's speed or load.
+# Each load runs on one member with libuv, under the clock of costs_clock.c, so the counts do not depend on the machine's speed.
+# But on a busy machine, a replica's threads may take more turns for each write.
 #
 #   set, get   a command of 50 clients, with a value of 128 bytes
 #   turn       an idle node wakes up for one PING
