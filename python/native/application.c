@@ -6,6 +6,7 @@
 #include <endian.h>
 #include <stdio.h>
 #include <time.h>
+#include <unistd.h>
 
 #define SLICE_US 10000
 
@@ -63,7 +64,9 @@ static PyInterpreterState *interpreter; /* Always the main one. */
  * meanwhile inherits that guard, and waits for it at its exit. So this function makes the state itself. */
 static PyGILState_STATE take_gil(void)
 {
-    if (!kept_thread && Py_IsInitialized() && !PyGILState_GetThisThreadState())
+    while (!Py_IsInitialized())
+        (void)pause(); /* The process exits. Python cannot even stop this thread once its own state is gone. */
+    if (!kept_thread && !PyGILState_GetThisThreadState())
         kept_thread = PyThreadState_New(interpreter);
     if (!kept_thread)
         return PyGILState_Ensure(); /* The thread that opens the replica is one of Python's. */

@@ -214,6 +214,28 @@ with open_counter() as counter:
     assert status == -signal.SIGINT and "exits although a method has not returned" in errors
 
 
+def test_a_first_callback_after_the_end_of_the_interpreter_does_not_crash_the_process(
+        start: Callable[[str], subprocess.Popen[str]]) -> None:
+    status, _, errors = finish(start("""
+import atexit, ctypes
+libc = ctypes.CDLL(None)
+life, end = os.pipe()
+if os.fork() == 0:  # The second member writes when the first one's interpreter has ended.
+    os.close(end)
+    os.read(life, 1)
+    with fairlead.Replica(Counter, "second", "n2", NO_MAJORITY, election_timeout=0.3, bootstrap_delay=0.05) as counter:
+        counter.add()
+        time.sleep(0.5)
+    os._exit(0)
+replica = open_counter(NO_MAJORITY)
+atexit._clear()
+libc.__cxa_atexit(libc.wait, None, None)  # Like another library's slow cleanup. These two run in reverse order.
+libc.__cxa_atexit(libc.close, end, None)
+sys.exit(3)
+"""))
+    assert (status, errors) == (3, "")
+
+
 def test_a_fixed_class_applies_the_entry_that_has_crashed_the_process(start):
     script = """
 CRASHES = {}
