@@ -16,6 +16,7 @@ from pathlib import Path
 FOLDER, PORT = Path(sys.argv[1]), int(sys.argv[2])
 MORE_MAX_PERCENT = 5
 CLIENTS, KEYS, BATCHES, WAIT_MAX_S = 50, 1000, 100, 600
+TURN_BATCHES = 2000  # One timer, or the preparation of a log file, would change the count of 100 turns by 4 %.
 REPLICA_WRITES = {"replica": 200, "build": 10000, "python": 10000}  # 10,000 take a few seconds on costs_clock.c.
 # Callgrind counts `rep stosb` and `rep movsb` once for each byte, so the C library must do without them.
 ENVIRONMENT = {"PATH": os.environ["PATH"], "LD_PRELOAD": str(FOLDER / "clock.so"), "GLIBC_TUNABLES":
@@ -147,7 +148,7 @@ def count_server(name: str, loads: list[str]) -> Iterator[tuple[str, float]]:
             run_batches(node, clients, load, KEYS // CLIENTS)
             node.request_dump()
             node.keep_dump(load)
-            commands = run_batches(node, clients, load, BATCHES)
+            commands = run_batches(node, clients, load, TURN_BATCHES if load == "turn" else BATCHES)
             node.request_dump()
             yield load, node.keep_dump(load) / commands
 

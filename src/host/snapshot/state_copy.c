@@ -51,8 +51,8 @@ static bool fetch_snapshot(struct fl_node *node)
 fl_time_us fl__state_copy_look(struct fl_node *node)
 {
     struct fl__fatal *fatal = &node->fatal;
-    const bool is_storing = fl__snapshot_receive_is_busy(node) || node->snapshots.is_noting;
-    if (fatal->copies_from == 0 || node->snapshots.is_on_disk || is_storing)
+    if (fatal->copies_from == 0 || node->snapshots.is_on_disk || fl__snapshot_receive_is_busy(node) ||
+        node->snapshots.is_noting)
         return UINT64_MAX;
     if (fl__snapshot_files_newest(node).index >= fatal->copies_from) {
         fl__fatal_reload(node);
