@@ -360,7 +360,8 @@ void fl__read_entries(struct fl__reader *reader, uint32_t server, struct fl_word
                 (before.kind == FL__END ||
                  (before.kind == FL__WORD && !fl__is_term(&before) && !(reader->ended >> server & 1))))
                 fl__refuse(reader, FL__SAY_STRAY_NUMBER, &token, 0);
-            *(token.arrow != 0 ? &reader->has_arrows : &reader->has_others) |= row->last > 0;
+            reader->has_arrows |= row->last > 0 && token.arrow != 0;
+            reader->has_others |= row->last > 0 && token.arrow == 0;
             if (is_empty(entry))
                 reader->ended |= 1u << server;
             else
