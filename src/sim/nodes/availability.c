@@ -407,7 +407,7 @@ static void await_calm(struct fl_sim_life *life, bool follows_deaths)
 struct recovery {
     struct fl_sim_life *life;
     struct fl__chance dice;
-    uint32_t healed;
+    uint32_t healed, named; /* Sets of nodes. The second has those that a transfer has named. */
     fl_time_us links_work_at, connected_by;
     fl_index backlog;       /* The longest log at the beginning. */
     fl_index transfer_last; /* The leader's last entry when the latest transfer was asked for. */
@@ -469,7 +469,8 @@ static void watch_leader(struct recovery *recovery, const struct fl__life_node *
 {
     const struct fl_node *node = leader->node;
     /* A transfer may name a member whose disk is still slow. */
-    is_delayed[FL__DELAY_LEADER] = recovery->transfer_last != 0 && node->status.durable < node->status.last &&
+    is_delayed[FL__DELAY_LEADER] = (recovery->named >> leader->number & 1) &&
+                                   node->status.durable < node->status.last &&
                                    recovery->life->lasting.node_sync_us[leader->number] > 0;
     is_delayed[FL__DELAY_SPACE] |= node->snapshots.full_at == node->status.last;
     is_delayed[FL__DELAY_BACKLOG] |= node->status.commit > recovery->commit && fl__forward_incoming(node) > 0;
@@ -509,6 +510,7 @@ static void ask_for_transfer(void *context)
     if (leader < 0)
         return;
     recovery->transfer_last = life->nodes[leader].node->status.last;
+    recovery->named |= (uint32_t)1 << to;
     if (fl_node_transfer(life->nodes[leader].node, to < life->plan.count ? life->nodes[to].name : NULL) ==
         FL_OK)
         fl__life_tell(&life->nodes[leader], "transfer", false, "is asked to transfer its leadership");
