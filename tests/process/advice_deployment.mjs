@@ -116,6 +116,7 @@ async function someLeases(site) {
 }
 
 async function twoPasswords(site) {
+  site.options = ['--password-overlap', '3']; // The other password gets an overlap if the leader loses touch with n3.
   await site.found();
   await site.cli('n3', 'config', 'set', 'requirepass', 'another');
   const tls = (name) => site.path('tls', name);

@@ -113,6 +113,8 @@ async function longEntry(site) {
   const advice = await site.finding(4029, /n1 has been applying entry/);
   assert.ok(site.log('n1').includes(/search the output of n1 for "(.*)"/.exec(advice)[1]));
   await site.paste(advice, 'explain');
+  // The script's limit is an amount of work, which takes minutes on a slow and busy machine.
+  site.waiting = { ...site.waiting, timeoutMs: 5 * site.waiting.timeoutMs, pauseMs: 2000 };
   await site.healthy(4029);
   for (const text of [status, advice]) assert.match(await site.paste(text, 'log'), /while true/);
 }
