@@ -72,8 +72,9 @@ async function relayPeers(site) {
 const dropOneWay = ({ delays, name, other }) => delays.set(`${name}>${other}`, Infinity);
 const breakLink = ({ delays, name, other }) => dropOneWay({ delays, name, other }).set(`${other}>${name}`, Infinity);
 
+// On a busy machine the leader may change, so the fault is on all links to the node.
 async function lowerMtu({ site, delays, name, other }) {
-  delays.set(`${await site.leader()}>${name}`, SMALL_PACKETS);
+  for (const sender of site.asked) delays.set(`${sender}>${name}`, SMALL_PACKETS);
   await site.writeLarge(other, 1);
 }
 
