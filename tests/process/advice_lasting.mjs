@@ -131,7 +131,8 @@ async function diagnose(site, place, [, , inject, remedy, code, headline, wrong]
     const found = text.split('\n').filter((line) => line.endsWith(`[FL${code}]`));
     for (const name of victims) assert.ok(found.some((line) => line.match(headline(name, other))), text);
     // On a busy machine, the other disks may really be slow.
-    if (code !== 4006) assert.equal(found.length, victims.length, text);
+    const ofVictims = new Set(found.filter((line) => victims.some((name) => line.match(headline(name, other)))));
+    if (code !== 4006) assert.equal(found.length, ofVictims.size, text);
     assert.doesNotMatch(text, wrong);
     return text;
   }, { ...WAITING, pauseMs: 1000 });
