@@ -363,7 +363,7 @@ static void start_timer(struct fl_io *io, struct fl_io_op *op, fl_time_us at)
     const struct fl__world *world = engine->world;
     const fl_time_us due = later_by(world_time(engine, at), engine->suspended_us);
     const fl_time_us earliest = world->now + world->settings.timer_us_min;
-    fl__request_post(request, due > world->now && due < earliest ? earliest : due);
+    fl__request_post(request, at > now(io) && due < earliest ? earliest : due);
 }
 
 static void cancel(struct fl_io *io, struct fl_io_op *op)

@@ -288,6 +288,26 @@ static void test_the_wall_clock_jumps_alone(void **unused)
     halt(&machine);
 }
 
+static void test_coarse_timers_do_not_delay_a_timer_that_is_due_on_a_slow_clock(void **unused)
+{
+    (void)unused;
+    struct fl_io_file *file;
+    struct machine machine = boot_with_file(1, &file);
+    const struct fl_io_vtable *v = machine.io->vtable;
+    struct fl_io_op due = {0}, later = {0};
+    fl__world_set(machine.world, &(struct fl__world_settings){.timer_us_min = 40000});
+    fl__memory_drift(machine.io, -70);
+    fl__world_advance(machine.world, 1000);
+    v->timer(machine.io, &due, v->now(machine.io));
+    v->timer(machine.io, &later, v->now(machine.io) + 1);
+    fl__world_advance(machine.world, 1000);
+    assert_null(due.engine);
+    assert_non_null(later.engine);
+    assert_int_equal(v->wait(machine.io, &later), FL_OK);
+    close_file(machine.io, file);
+    halt(&machine);
+}
+
 static void test_a_suspension_stops_the_monotonic_clock_and_delays_timers(void **unused)
 {
     (void)unused;
@@ -458,6 +478,7 @@ int main(void)
         cmocka_unit_test(test_a_step_completes_one_operation),
         cmocka_unit_test(test_a_seed_gives_one_run_and_seeds_give_all_orders),
         cmocka_unit_test(test_the_wall_clock_jumps_alone),
+        cmocka_unit_test(test_coarse_timers_do_not_delay_a_timer_that_is_due_on_a_slow_clock),
         cmocka_unit_test(test_a_suspension_stops_the_monotonic_clock_and_delays_timers),
         cmocka_unit_test(test_a_file_takes_so_many_bytes_a_second),
         QUICK(test_a_link_carries_so_many_bytes_a_second)         /**/
