@@ -64,8 +64,9 @@ static PyInterpreterState *interpreter; /* Always the main one. */
  * meanwhile inherits that guard, and waits for it at its exit. So this function makes the state itself. */
 static PyGILState_STATE take_gil(void)
 {
+    /* The process exits. Python cannot even stop this thread once its own state is gone. */
     while (!Py_IsInitialized())
-        (void)pause(); /* The process exits. Python cannot even stop this thread once its own state is gone. */
+        (void)pause();
     if (!kept_thread && !PyGILState_GetThisThreadState())
         kept_thread = PyThreadState_New(interpreter);
     if (!kept_thread)
