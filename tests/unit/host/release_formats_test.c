@@ -1,21 +1,21 @@
 /* release_formats_test.c - release records, their frame, and stamps come back as written, or are refused. */
 #include <string.h>
 
-#include "base/random.h"
 #include "host/net/release_frame.h"
+#include "io/memory.h"
 #include "support/test.h"
 
 static struct fl__release_record draw_record(uint64_t *random)
 {
     struct fl__release_record record = {.label = "v2 3fa2c1d0"};
-    record.base = fl__random_below(random, 1000);
-    record.opened = record.base + fl__random_below(random, 1000);
-    record.closed = record.opened + fl__random_below(random, 1000);
+    record.base = fl__memory_random(random) % 1000;
+    record.opened = record.base + fl__memory_random(random) % 1000;
+    record.closed = record.opened + fl__memory_random(random) % 1000;
     record.index = record.closed + 1;
-    record.next = fl__random(random);
-    record.left = fl__random(random);
-    for (uint64_t k = 1 + fl__random_below(random, 60); k > 0; k--) {
-        const uint64_t build = fl__random_below(random, 24), until = fl__random(random);
+    record.next = fl__memory_random(random);
+    record.left = fl__memory_random(random);
+    for (uint64_t k = 1 + fl__memory_random(random) % 60; k > 0; k--) {
+        const uint64_t build = fl__memory_random(random) % 24, until = fl__memory_random(random);
         fl__release_record_set(&record, build, until);
         assert_int_equal(fl__release_record_find(&record, build)->until, until);
     }
@@ -25,13 +25,13 @@ static struct fl__release_record draw_record(uint64_t *random)
 TEST(test_random_reports_come_back_and_short_ones_are_refused)
 {
     for (uint64_t seed = 1; seed <= 1000; seed++) {
-        uint64_t random = fl__random_begin(seed);
+        uint64_t random = seed;
         struct fl__release_record record = draw_record(&random), read_record;
         struct fl__release_report report = {.label = "label"}, read;
         struct fl__buffer out = {0};
         struct fl__frame frame;
         for (size_t k = 0; k < offsetof(struct fl__release_report, label); k++)
-            ((uint8_t *)&report)[k] = (uint8_t)fl__random(&random);
+            ((uint8_t *)&report)[k] = (uint8_t)fl__memory_random(&random);
         report.mode = seed % 4;
         report.record = record.index;
         assert_int_equal(fl__release_frame_put(&out, &report, &record), FL_OK);
@@ -40,7 +40,7 @@ TEST(test_random_reports_come_back_and_short_ones_are_refused)
         assert_memory_equal(&read, &report, sizeof report);
         assert_memory_equal(&read_record, &record, offsetof(struct fl__release_record, count));
         assert_memory_equal(read_record.builds, record.builds, sizeof record.builds);
-        frame.meta_size = fl__random_below(&random, frame.meta_size);
+        frame.meta_size = fl__memory_random(&random) % frame.meta_size;
         assert_int_equal(fl__release_frame_get(&frame, &read, &read_record), FL_EMESSAGE);
         fl__buffer_release(&out);
     }
