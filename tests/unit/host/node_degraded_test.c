@@ -13,9 +13,8 @@
 #define SECOND NODES_SECOND
 
 /* Node 0 leads. */
-static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
+static void open_all(struct nodes *nodes)
 {
-    nodes_init(nodes, count, seed);
     nodes->options.segment_size = 8 << 20;
     nodes_open_all(nodes);
     nodes_await_leader(nodes);
@@ -25,6 +24,12 @@ static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
         assert_int_equal(fl_node_transfer(nodes->hosts[leader].node, "n0"), FL_OK);
     nodes_run(nodes, 2 * SECOND);
     assert_int_equal(nodes_await_leader(nodes), 0);
+}
+
+static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
+{
+    nodes_init(nodes, count, seed);
+    open_all(nodes);
 }
 
 static int await_outcome(struct nodes *nodes, const struct nodes_ask *ask)
@@ -390,22 +395,25 @@ TEST(test_the_leadership_finds_a_fit_voter_that_the_full_leader_does_not_reach)
 TEST(test_a_leader_hands_over_if_a_disk_that_only_it_needs_is_full_again_and_again)
 {
     struct nodes nodes;
-    begin(&nodes, 4, 138);
+    nodes_init(&nodes, 4, 138);
+    nodes.options.election_timeout_us = 2 * SECOND; /* A handover then takes 10 s, and a shortage lasts 5. */
+    open_all(&nodes);
     set_link(&nodes, 0, 2, false);
     set_link(&nodes, 1, 3, false);
     nodes.command_size = 1 << 20;
     struct fl__disk *disk = nodes.hosts[1].disk;
-    for (int k = 0; k < 8 && nodes_status(&nodes, 3).role != FL_LEADER; k++) {
+    int shortages = 0;
+    for (; shortages < 8 && nodes_status(&nodes, 3).role != FL_LEADER; shortages++) {
         fl__disk_set_capacity(disk, 0);
         for (int tries = 0; tries < 100 && !lacks_space(nodes.hosts[1].node); tries++) {
             (void)nodes_propose(&nodes, 0);
             nodes_run(&nodes, SECOND / 10);
         }
         assert_true(lacks_space(nodes.hosts[1].node));
-        nodes_run(&nodes, 2 * SECOND);
         fl__disk_set_capacity(disk, UINT64_MAX);
         nodes_run(&nodes, 10 * SECOND);
     }
+    assert_true(shortages > 1);
     assert_int_equal(nodes_status(&nodes, 3).role, FL_LEADER);
     assert_int_equal(await_outcome(&nodes, nodes_propose(&nodes, 0)), FL_OK);
     nodes_release(&nodes);

@@ -481,6 +481,7 @@ TEST(test_a_skip_that_is_not_committed_has_no_effect)
 TEST(test_a_member_that_catches_up_does_not_die_first)
 {
     begin(3, 23);
+    nodes.options.segment_size = 1 << 20; /* With small files, the leader would send its state instead. */
     nodes.options.limits.message_entries = nodes.options.limits.window_messages = 1;
     nodes_close(&nodes, 2);
     const uint32_t leader = nodes_await_leader(&nodes);
@@ -492,6 +493,7 @@ TEST(test_a_member_that_catches_up_does_not_die_first)
     start(2);
     run(10 * NODES_SECOND);
     assert_int_equal(world.deaths[2], 0);
+    assert_true(has_said(2, "skips entry"));
     expect_state(0);
     nodes_end(&nodes);
 }

@@ -29,6 +29,7 @@ static void fill_disks(struct nodes *nodes, uint32_t leader)
     assert_int_equal(ask->outcome, FL_ENOSPC);
     const struct fl_node_status status = nodes_status(nodes, leader);
     assert_true(status.peers[0].is_full || status.peers[1].is_full || status.peers[2].is_full);
+    assert_int_equal(status.log_room, FL_ENOSPC);
 }
 
 /* On disks that are full, of the leader or of the others, writes are refused, and reads, elections and starts
