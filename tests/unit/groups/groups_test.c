@@ -74,8 +74,7 @@ TEST(test_each_group_belongs_to_its_own_application)
     set_destroy(set);
 }
 
-/* Of four survivors, two rivals can each get a majority of pre-votes without the other. */
-TEST(test_split_votes_end_before_an_election_time_out)
+TEST(test_four_survivors_elect_leaders_before_an_election_time_out)
 {
     struct group_set *set = set_start_all(set_create(5), SET_GROUPS);
     set->world->settings.network_time_us_min = set->world->settings.network_time_us_max = 15000;
@@ -84,6 +83,28 @@ TEST(test_split_votes_end_before_an_election_time_out)
     for (uint32_t id = 0; id < SET_GROUPS; id++)
         assert_true(set_status(&set->processes[1].members[id]).has_leader);
     set_destroy(set);
+}
+
+/* With uneven delays, two rivals can each get a majority of pre-votes without the other. A group that has a
+ * leader two terms later has retried such a split vote. */
+TEST(test_split_votes_are_retried_before_an_election_time_out)
+{
+    int retried = 0;
+    for (fl_time_us delay_us = 10000; delay_us <= 40000; delay_us += 10000) {
+        struct group_set *set = set_start_all(set_create(5), SET_GROUPS);
+        fl_term terms[SET_GROUPS];
+        for (uint32_t id = 0; id < SET_GROUPS; id++)
+            terms[id] = set_status(&set->processes[1].members[id]).term;
+        set->world->settings.network_time_us_max = delay_us;
+        set_crash(&set->processes[0], FL__SURVIVES_NONE, 0);
+        fl__world_advance(set->world, SET_SECOND * 9 / 10);
+        for (uint32_t id = 0; id < SET_GROUPS; id++) {
+            const struct fl_node_status status = set_status(&set->processes[1].members[id]);
+            retried += status.has_leader && status.term == terms[id] + 2;
+        }
+        set_destroy(set);
+    }
+    assert_true(retried > 0);
 }
 
 TEST(test_a_large_command_on_a_slow_link_does_not_delay_another_group)

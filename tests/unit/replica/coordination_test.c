@@ -448,6 +448,9 @@ static void skip_a_timer(void)
     AWAIT(faulty_skip(tries % 3, FL_SKIP_EVERYWHERE) == FL_OK);
     for (int n = 0; n < 3; n++)
         AWAIT(look(n)->report.is_timer_skipped);
+    usleep(300000); /* The leader looks at the deadline three times. */
+    for (int n = 0; n < 3; n++)
+        assert_int_equal(look(n)->status.fatal, 0);
 }
 
 static void restart_with(int n, const char *build, enum trouble trouble)
