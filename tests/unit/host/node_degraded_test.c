@@ -169,6 +169,34 @@ TEST(test_a_new_leader_that_loses_a_fast_voter_waits_for_a_slow_one_that_saves_t
     end(&nodes);
 }
 
+TEST(test_a_leader_waits_for_a_slow_voter_that_replaces_its_log_with_a_snapshot)
+{
+    struct nodes nodes;
+    nodes_init(&nodes, 3, 116);
+    nodes.saves = true;
+    open_all(&nodes);
+    make_known_as_slow(&nodes);
+    set_link(&nodes, 0, 2, false);
+    set_link(&nodes, 1, 2, false);
+    nodes.command_size = 1 << 20;
+    for (int k = 0; k < 10; k++) {
+        assert_int_equal(await_outcome(&nodes, nodes_propose(&nodes, 0)), FL_OK);
+        assert_int_equal(fl_node_ask_snapshot(nodes.hosts[0].node), FL_OK);
+    }
+    nodes_run(&nodes, 20 * SECOND); /* The connection ends, and its entries are lost. */
+    const fl_index last = nodes_status(&nodes, 2).last;
+    set_link(&nodes, 0, 2, true);
+    set_link(&nodes, 1, 2, true);
+    for (int k = 0; k < 6000 && nodes_status(&nodes, 2).last == last; k++)
+        nodes_run(&nodes, SECOND / 100);
+    assert_int_equal(nodes_status(&nodes, 2).snapshots_installed, 1);
+    nodes_kill(&nodes, 1);
+    nodes.command_size = sizeof(uint32_t);
+    expect_service(&nodes);
+    assert_int_equal(nodes_told(&nodes, 0, FL_NODE_QUORUM_LOST), 0);
+    end(&nodes);
+}
+
 TEST(test_a_slow_voter_whose_save_of_the_term_hangs_stops_counting_as_slow)
 {
     struct nodes nodes;
