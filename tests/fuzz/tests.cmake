@@ -27,9 +27,10 @@ foreach(source ${fuzz_sources})
 
     string(REGEX REPLACE "_fuzz$" "" name ${fuzzer})
     file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/corpus/${name})
-    set(flags "")
+    set(flags -error_exitcode=1) # The default is 77, which would count an abort as a skip.
     if(fuzzer STREQUAL python_value_fuzz)
-        set(flags -detect_leaks=0) # Python's caches would cause a slow search for leaks after most inputs. The one at the exit stays.
+        # Python's caches would cause a slow search for leaks after most inputs. The one at the exit stays.
+        list(APPEND flags -detect_leaks=0)
     endif()
     fl_test(${fuzzer} ${options} COMMAND $<TARGET_FILE:${fuzzer}> ${flags} -max_total_time=${seconds} -timeout=10 -rss_limit_mb=2048
             -artifact_prefix=${PROJECT_BINARY_DIR}/${fuzzer}- ${PROJECT_BINARY_DIR}/corpus/${name} tests/fuzz/corpus/${name})
