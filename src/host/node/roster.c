@@ -185,7 +185,8 @@ static bool get_wishes(struct fl__cursor *cursor, struct fl__roster *out, uint32
     out->goes[k] = flags & FLAG_GOES;
     if (flags & FLAG_REPLACES)
         out->replaces[k] = fl__cursor_number(cursor, 8);
-    return flags <= (FLAG_WANTS_VOTE | FLAG_GOES | FLAG_REPLACES);
+    return flags <= (FLAG_WANTS_VOTE | FLAG_GOES | FLAG_REPLACES) &&
+           (out->replaces[k] != 0) == ((flags & FLAG_REPLACES) != 0);
 }
 
 static bool get_member(struct fl__cursor *cursor, uint64_t format, struct fl__roster *out, uint32_t k)
