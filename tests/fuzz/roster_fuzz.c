@@ -37,7 +37,9 @@ static void read_roster(const uint8_t *data, size_t size)
     fl_assert(roster.count >= 1 && roster.count <= FL_MEMBERS_MAX && roster.index == 5);
     fl_assert(fl__roster_members(&roster, list).count == roster.count);
     for (uint32_t k = 0; k < roster.count; k++) {
-        fl_assert(fl__roster_named(&roster, roster.members[k].name) == &roster.members[k]);
+        const struct fl_node_member *named = fl__roster_named(&roster, roster.members[k].name);
+        fl_assert(named && strcmp(named->name, roster.members[k].name) == 0);
+        fl_assert(named == &roster.members[k] || fl__roster_namesake(&roster, k) < roster.count);
         fl_assert(fl__roster_find(&roster, roster.members[k].id) == &roster.members[k]);
     }
     fl_assert(fl__roster_encode(&roster, &out) == FL_OK);
