@@ -8,7 +8,7 @@
 
 image:
   repository: ""  # Required. Build the image from the Containerfile, and push it to your registry.
-  tag: ""         # Empty: the chart's appVersion. A digest may follow: 0.11.0@sha256:...
+  tag: ""         # Empty: the chart's appVersion. A digest may follow: 0.12.0@sha256:...
   pullPolicy: IfNotPresent
   pullSecrets: []  # Names of Secrets.
 

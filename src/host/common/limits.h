@@ -4,7 +4,7 @@
 
 /* A level says which formats and features a cluster uses: see node/level.c. */
 #define FL__LEVEL_FIRST 1      /* Of the first release. */
-#define FL__LEVEL_MAX 18       /* The highest that this version knows. */
+#define FL__LEVEL_MAX 19       /* The highest that this version knows. */
 #define FL__LEVEL_SNAPSHOTS 2  /* From here on members take snapshots, and compact their logs. */
 #define FL__LEVEL_CLOCKS 2     /* From here on the log's clock is separate from the date. */
 #define FL__LEVEL_MEMBERS 3    /* From here on members can change. */

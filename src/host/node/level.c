@@ -25,6 +25,7 @@
  *    17  a configuration says which builds of a replica's program may run which writes
  *    18  the log has a replica's initial values, and the deadline that has fired a timer;
  *        a switch voids the old release's commands that no member has applied
+ *    19  a password file or an eviction option takes effect when a majority of the voters runs with it
  *
  * A level's formats and semantics apply only to entries after the configuration that began it. Each member
  * announces in its handshake the highest level that it supports. A leader appends a configuration with a

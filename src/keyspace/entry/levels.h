@@ -54,6 +54,10 @@
 #define FL__SCRIPT_BLOCK_LEVEL 15 /* In a script, XREAD and XREADGROUP take BLOCK, and do not wait. */
 #define FL__JSON_ARRAYS_LEVEL 15  /* A metatable can mark a table as an array for cjson. */
 
+/* The default user has one list of passwords (acl/file_passwords.h), and nodes propose only the files and
+ * options that a majority of the voters runs with. */
+#define FL__AGREEMENT_LEVEL 19
+
 /* A command of this level or a later one is unknown in all entries below its level: command_level.h. */
 #define FL__HIDDEN_COMMANDS_LEVEL 10
 /* No row of the command table, and no extension of a row, has a higher level. */
