@@ -55,7 +55,6 @@
 struct member {
     char name[FL_NAME_MAX];
     struct fl__member_request query;
-    bool by_password;      /* It refused the pass that it had told, as after a restart: see question(). */
     bool tells_history;    /* The open question is for that. */
     double history_at;     /* When it is asked for it next, */
     uint64_t history_from; /* and after which second of it. */
@@ -118,19 +117,18 @@ static const char *find_host(const struct fl__publication *latest, const char *n
     return is_witness(latest, name) ? latest->overview.common.node.name : name;
 }
 
-/* By the pass that the member told this node: as one member to the other. A member that has told none is of
- * an older version, or has another pass since it was restarted; then by the password file. */
+/* Logs in with the pass that the member sent on the peer port, and never with a password. Without a valid
+ * pass, as just after the member's restart, the member answers only if it needs no login. */
 static void question(struct fl__poller *poller, struct member *member, const struct fl__place *place,
                      const char *const *words, double now)
 {
     const struct fl_node_peer *peer = find_peer(poller->latest, find_host(poller->latest, member->name));
     char pass[FL__USER_PASS_SIZE] = "";
-    struct fl__asking who = {.password = {poller->latest->password, poller->latest->password_size},
-                             .is_guest = true};
-    if (peer != NULL && peer->pass != 0 && !member->by_password) {
+    struct fl__asking who = {.is_guest = true};
+    if (peer != NULL && peer->pass != 0) {
         fl__login_pass_text(peer->pass, pass);
-        who =
-            (struct fl__asking){.user = FL__USER_MEMBER, .password = {pass, strlen(pass)}, .is_guest = true};
+        who.user = FL__USER_MEMBER;
+        who.password = fl__bytes_of(pass);
     }
     fl__member_request_ask(&member->query, &poller->names, place, &who, words, now, ANSWER_S);
 }
@@ -291,8 +289,6 @@ static void take_answer(struct fl__poller *poller, struct member *member, double
 {
     const char *events[EVENTS_MAX];
     struct fl__seen seen;
-    if (fl__problem_is_denial(&member->query.problem))
-        member->by_password = !member->by_password;
     if (member->tells_history)
         take_history(poller, member, now);
     else if (member->query.answer == NULL)

@@ -48,8 +48,6 @@ static void on_publish(void *context, const struct fl__overview *overview)
     latest->overview = *overview;
     note_rights(server, latest);
     memcpy(latest->client, server->settings.client, sizeof latest->client);
-    memcpy(latest->password, server->settings.password, sizeof latest->password);
-    latest->password_size = server->settings.password_size;
     latest->moved_s = fl__web_now_s();
     memcpy(latest->calls, server->stats->calls, fl__commands.count * sizeof *latest->calls);
     pthread_mutex_unlock(&published->mutex);

@@ -46,9 +46,7 @@ double fl__web_now_s(void); /* The web port's own clock: monotonic. */
 /* What the web port's threads see of the server. */
 struct fl__publication {
     struct fl__overview overview;
-    char client[FL_ADDRESS_MAX]; /* Where clients reach this node, */
-    char password[FL__PASSWORD_SIZE_MAX + 1];
-    size_t password_size;
+    char client[FL_ADDRESS_MAX]; /* Where clients reach this node. */
     uint64_t pass;     /* With which this node's web port comes to its Redis port; 0: there is none. */
     bool all_may_look; /* Nobody has to log in to see the cluster, */
     bool is_confirmed; /* and the node has lately confirmed that its users are current. */

@@ -434,26 +434,6 @@ static void test_a_member_is_found_by_its_name(void **state)
     close_site(&site);
 }
 
-static void test_the_password_opens_the_members(void **state)
-{
-    struct site site;
-    char *text = calloc(1, TEXT_SIZE);
-    (void)state;
-    open_site(&site, FL_WEB_ADMIN_OFF);
-    snprintf(site.world->server->settings.password, sizeof site.world->server->settings.password, "secret");
-    site.world->server->settings.password_size = 6;
-    world_wait(site.world, 200000);
-    int fd = browser_send(site.port, "GET /live HTTP/1.1\r\nHost: 127.0.0.1\r\n"
-                                     "Authorization: Basic OnNlY3JldA==\r\n\r\n");
-    assert_true(browser_await(fd, text, TEXT_SIZE, "\"last\":5", BROWSER_PATIENCE_MS));
-    pthread_mutex_lock(&site.member.mutex);
-    assert_int_equal(site.member.authenticated, 2); /* Who watches, and once for the connection. */
-    pthread_mutex_unlock(&site.member.mutex);
-    close(fd);
-    free(text);
-    close_site(&site);
-}
-
 /* -------------------------------------------------------------------------------------------------- doing */
 
 #define ITSELF "X-Fairlead: 1\r\nContent-Type: application/json\r\n"
@@ -621,7 +601,6 @@ int main(void)
         cmocka_unit_test(test_only_so_many_may_watch),
         cmocka_unit_test(test_the_stream_passes_proxies_and_is_for_no_other_page),
         cmocka_unit_test(test_a_member_is_found_by_its_name),
-        cmocka_unit_test(test_the_password_opens_the_members),
         cmocka_unit_test(test_what_the_page_sends_is_done),
         cmocka_unit_test(test_what_was_sent_and_not_answered_may_have_been_done),
         cmocka_unit_test(test_what_another_page_sends_is_refused),
