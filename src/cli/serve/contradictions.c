@@ -150,12 +150,24 @@ bool fl__serve_is_for_redis(const struct fl__settings *settings)
     return application == NULL || strcmp(application, FL_SERVER_APPLICATION) == 0;
 }
 
+static bool password_agrees(const struct fl__settings *settings)
+{
+    char file[700], line[700];
+    if (fl__serve_requirepass(settings) == NULL || fl__settings_text(settings, "password-file") == NULL)
+        return true;
+    describe(settings, "password-file", file, sizeof file);
+    snprintf(line, sizeof line, "redis.requirepass (%s)", settings->file);
+    return contradict("the node has its password from two places", file, line,
+                      "put the password that clients use into the password file, and remove the line "
+                      "redis.requirepass");
+}
+
 /* What is open to others is so because somebody meant it. A name is not loopback, whatever it means today. */
 static bool openness_is_meant(const struct fl__settings *settings)
 {
     const bool takes_clients = !fl__settings_flag(settings, "witness");
     if (takes_clients && !fl_address_is_loopback(fl__settings_text(settings, "listen")) &&
-        fl__settings_text(settings, "password-file") == NULL)
+        fl__settings_text(settings, "password-file") == NULL && fl__serve_requirepass(settings) == NULL)
         return contradict_pair(
             settings,
             "the Redis port is open to other machines, and without a password any client could read and write everything",
@@ -189,7 +201,7 @@ enum fl_server_reads fl__serve_reads(const struct fl__settings *settings)
 bool fl__serve_agrees(const struct fl__settings *settings)
 {
     if (!role_agrees(settings) || !founding_agrees(settings) || !ports_differ(settings) ||
-        !openness_is_meant(settings))
+        !password_agrees(settings) || !openness_is_meant(settings))
         return false;
     if (fl__serve_heartbeat(settings) * 2 > fl__settings_number(settings, "election-timeout"))
         return contradict_pair(settings, "the heartbeat interval is too long", "heartbeat",

@@ -5,19 +5,13 @@
 #include "cli/common/settings.h"
 #include "cli/common/text_file.h"
 #include "cli/serve/serve_log.h"
-#include "cli/serve/side_file.h"
 #include "client/client.h"
 #include "io/file_fingerprint.h"
 
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#define NOTE_FILE "password-hash"
 #define QUIET_US 50000u /* A changed file is read when it has stayed the same for so long. */
 
 /* The white space stays a part of the password, because clients may already send it. */
@@ -39,22 +33,6 @@ void fl__password_warn_of_blanks(const char *password, const struct fl__settings
             "that leave it out get WRONGPASS. If that is not intended, remove it on all nodes",
             fl__settings_text(settings, "password-file"), begins ? "begins" : "",
             begins && ends ? " and " : "", ends ? "ends" : "");
-}
-
-/* Versions below level 15 leave a file with the hash of their password, modified when they last ran. It gives
- * an overlap to a password that changes together with the version. */
-void fl__password_file_recall(struct fl__password_file *file)
-{
-    char hash[FL_PASSWORD_HASH_SIZE], path[PATH_MAX];
-    struct stat facts;
-    const int note = fl__side_file_open(fl__settings_text(file->settings, "dir"), NOTE_FILE, O_RDONLY, 0);
-    if (note < 0)
-        return;
-    if (fstat(note, &facts) == 0 && facts.st_uid == geteuid() && read(note, hash, sizeof hash) == sizeof hash)
-        fl_server_recall_password(*file->server, hash, facts.st_mtime);
-    (void)close(note);
-    (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, fl__settings_text(file->settings, "dir"));
-    (void)unlink(path);
 }
 
 /* The password of a file that has changed, to be freed. NULL: the node keeps its password. */

@@ -8,7 +8,7 @@ struct fl__serve_log;
 struct fl__settings;
 
 struct fl__password_file {
-    /* The owner sets these before fl__password_file_recall(), and zeroes the rest. */
+    /* The owner sets these before fl__password_file_look(), and zeroes the rest. */
     const struct fl__settings *settings;
     struct fl__serve_log *log;
     struct fl_io *io;
@@ -24,8 +24,6 @@ struct fl__password_file {
     char *next;
 };
 
-/* Tells the server the password of an older version. For the node's thread, once the node is open. */
-void fl__password_file_recall(struct fl__password_file *file);
 /* For another thread, ten times a second. It waits for the disk. */
 void fl__password_file_look(struct fl__password_file *file);
 

@@ -41,6 +41,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -216,13 +217,28 @@ static void set_field(struct serving *serving, const struct fl__option *option, 
     fl__field_store(field, option->size, (int64_t)number);
 }
 
+static bool is_password_line(const struct fl_server_setting *line)
+{
+    return strcasecmp(line->name, "requirepass") == 0;
+}
+
+const char *fl__serve_requirepass(const struct fl__settings *settings)
+{
+    for (unsigned k = 0; k < settings->redis_count; k++)
+        if (is_password_line(&settings->redis[k]) && settings->redis[k].value[0] != '\0')
+            return settings->redis[k].value;
+    return NULL;
+}
+
 /* Gives the server the lines "redis.NAME" of the file, and the rows of base/server_settings.inc. A setting of
  * the cluster that has no field travels in the form of those lines. */
 static void take_rows(struct serving *serving)
 {
     const struct fl__settings *settings = serving->settings;
-    uint32_t count = settings->redis_count;
-    memcpy(serving->redis, settings->redis, count * sizeof *settings->redis);
+    uint32_t count = 0;
+    for (unsigned k = 0; k < settings->redis_count; k++)
+        if (!is_password_line(&settings->redis[k]))
+            serving->redis[count++] = settings->redis[k];
     for (const struct fl__option *option = settings->options; option->name != NULL; option++) {
         const char *text = fl__settings_text(settings, option->name);
         if (text != NULL && option->size > 0)
@@ -270,8 +286,8 @@ static bool set_options(struct serving *serving)
         return false;
     if (file != NULL && (serving->password = read_password(file, serving->sequel->password)) == NULL)
         return false;
-    options->password = serving->password;
-    options->password_overlap_us = file != NULL ? fl__settings_number(settings, "password-overlap") : 0;
+    options->password = file != NULL ? serving->password : fl__serve_requirepass(settings);
+    options->password_overlap_us = fl__settings_number(settings, "password-overlap");
     set_node(serving);
     return true;
 }
@@ -313,7 +329,8 @@ static bool directory_is_known(struct serving *serving)
         fl__say_error(FL__CODE_SERVE, "the data directory %s cannot be read", dir);
         fl__say_cause(error);
     } else if (fl__settings_text(settings, "join") != NULL) {
-        return fl__join_prepare(&serving->joining, settings, serving->password, &serving->options.node);
+        return fl__join_prepare(&serving->joining, settings, serving->options.password,
+                                &serving->options.node);
     } else {
         fl__say_error(FL__CODE_SERVE, "there is no node in %s, and no --members lists its cluster", dir);
         fl__say_fact("do", "for a cluster on this machine: fairlead up");
@@ -505,7 +522,7 @@ static int discover(struct serving *serving, struct fl_error_report *report)
     const struct fl_io_identity *shown = &serving->encryption.member.in_use.facts.identity;
     struct fl__member_list *list = &serving->list;
     list->settings = serving->settings;
-    list->password = serving->password;
+    list->password = serving->options.password;
     list->listed.cluster_id = shown->is_member ? shown->cluster_id : NULL;
     list->log = &serving->log;
     list->io = serving->io;
@@ -604,11 +621,10 @@ static int run(struct serving *serving)
                                                             .log = &serving->log,
                                                             .io = serving->io,
                                                             .server = &serving->server};
-        fl__password_file_recall(&serving->password_file);
         watch = fl__password_watch_start(&serving->password_file, &serving->password_reset);
         watch_status(serving);
         serving->joiner = fl__join_start(fl_server_node(serving->server), &serving->options.node,
-                                         serving->settings, serving->password, &serving->log);
+                                         serving->settings, serving->options.password, &serving->log);
         fl__member_list_watch(&serving->list);
         fl__new_addresses_give(fl_server_node(serving->server), serving->settings, serving->name,
                                &serving->log);

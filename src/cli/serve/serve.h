@@ -17,5 +17,8 @@ enum fl__name_origin fl__serve_name(const struct fl__settings *settings, char ou
 fl_time_us fl__serve_heartbeat(const struct fl__settings *settings);
 enum fl_server_reads fl__serve_reads(const struct fl__settings *settings);
 uint64_t fl__serve_memory_max(const struct fl__settings *settings); /* What maxmemory comes to, in bytes. */
+/* The password in a line "redis.requirepass", which counts as the node's password file. NULL: there is no such
+ * line, or its value is empty. */
+const char *fl__serve_requirepass(const struct fl__settings *settings);
 
 #endif

@@ -702,6 +702,20 @@ static void test_check_refuses_in_redis_words_what_serve_refuses(void **state)
     assert_said(place, "redis.conf, line 3");
 }
 
+static void test_a_line_requirepass_takes_the_place_of_the_password_file(void **state)
+{
+    struct place *place = *state;
+    char path[128];
+    snprintf(path, sizeof path, "%s/redis.conf", place->directory);
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    fputs("redis.requirepass = secret\n", file);
+    fclose(file);
+    assert_runs(place, 0, "serve", "--check", "--config=redis.conf", "--listen=0.0.0.0:1");
+    assert_runs(place, 2, "serve", "--check", "--config=redis.conf", "--password-file=redis.conf");
+    assert_said(place, "remove the line redis.requirepass");
+}
+
 /* Refused is refused before a directory is made and a cluster founded; and the trial says the same. */
 static void test_what_nobody_meant_to_open_is_refused_before_anything_is_made(void **state)
 {
@@ -732,6 +746,8 @@ int main(void)
                                         make_place, leave_place),
         cmocka_unit_test_setup_teardown(test_check_refuses_in_redis_words_what_serve_refuses, make_place,
                                         leave_place),
+        cmocka_unit_test_setup_teardown(test_a_line_requirepass_takes_the_place_of_the_password_file,
+                                        make_place, leave_place),
         cmocka_unit_test_setup_teardown(test_up_returns_when_a_write_is_on_all_nodes_and_down_keeps_the_data,
                                         make_place, leave_place),
         cmocka_unit_test_setup_teardown(test_a_running_cluster_keeps_its_ports_and_its_data, make_place,
