@@ -13,7 +13,8 @@
  * opened, else for the new samples. A member of an older version has no history, and is asked for it only
  * once for each page.
  *
- * Errands are what --web-admin allows: commands for a node, run in between.
+ * Errands are logins, and what --web-admin allows: commands for a node, run in between. They carry a visitor's
+ * password, so they go only to this node's Redis port, which forwards them on the peer port if needed.
  *
  * Each answer to FAIRLEAD HISTORY is sent on as the event "history":
  *
@@ -285,6 +286,26 @@ static void take_history(struct fl__poller *poller, struct member *member, doubl
     cJSON_Delete(json);
 }
 
+/* The last entry of a member that the visitors may see while this node cannot confirm their logins. Beyond its
+ * commit index, this node's log may differ from the logs of the others. */
+static fl_index find_shown_max(const struct fl__publication *latest, const char *name)
+{
+    const struct fl_node_status *node = &latest->overview.common.node;
+    return strcmp(name, node->name) == 0 ? node->last : node->commit;
+}
+
+/* False: it is no view of that member. */
+static bool take_view(struct fl__poller *poller, const char *name, struct fl__seen seen)
+{
+    if (poller->latest->is_confirmed)
+        return fl__cluster_view_take(poller->cluster, name, &seen);
+    char *redacted = fl__redact_view(seen.view, name, find_shown_max(poller->latest, name));
+    seen.view = redacted;
+    const bool is_taken = redacted != NULL && fl__cluster_view_take(poller->cluster, name, &seen);
+    free(redacted);
+    return is_taken;
+}
+
 static void take_answer(struct fl__poller *poller, struct member *member, double now)
 {
     const char *events[EVENTS_MAX];
@@ -293,8 +314,7 @@ static void take_answer(struct fl__poller *poller, struct member *member, double
         take_history(poller, member, now);
     else if (member->query.answer == NULL)
         fl__cluster_view_lost(poller->cluster, member->name, member->query.problem.text);
-    else if (!read_answer(member->query.answer, events, &seen) ||
-             !fl__cluster_view_take(poller->cluster, member->name, &seen))
+    else if (!read_answer(member->query.answer, events, &seen) || !take_view(poller, member->name, seen))
         fl__cluster_view_lost(poller->cluster, member->name, "its reply is not a view");
 }
 
@@ -394,16 +414,6 @@ static void end_errand(struct fl__poller *poller, struct fl__errand *errand, boo
     errand->done(errand); /* It may be gone from here on. */
 }
 
-/* Where the node of an errand is for clients; this one also before it knows who belongs to the cluster. */
-static bool locate_errand(const struct fl__publication *latest, const struct fl__errand *errand,
-                          struct fl__place *out)
-{
-    const char *own = latest->overview.common.node.name;
-    return errand->node[0] != '\0' && strcmp(errand->node, own) != 0
-               ? locate(latest, errand->node, out)
-               : fl__places_locate(latest->client, latest->overview.common.peer, out);
-}
-
 /* As the user who wants it, and as nobody else. */
 static void begin_errand(struct fl__poller *poller, struct fl__errand *errand, double now)
 {
@@ -411,21 +421,21 @@ static void begin_errand(struct fl__poller *poller, struct fl__errand *errand, d
     const struct fl__claim *claim = errand->claim;
     struct fl__place place;
     char pass[FL__USER_PASS_SIZE] = "";
-    if (latest == NULL || !locate_errand(latest, errand, &place)) {
-        end_errand(poller, errand, false, "no member of that name can be reached");
+    if (latest == NULL || !fl__places_locate(latest->client, latest->overview.common.peer, &place)) {
+        end_errand(poller, errand, false, "this node's Redis port cannot be reached");
     } else {
         struct fl__asking who = {.user = claim != NULL ? claim->user : NULL, .pass = pass};
         if (claim != NULL)
             who.password = claim->password;
-        const struct fl_node_peer *peer = find_peer(latest, errand->node);
-        const uint64_t known_pass = peer != NULL && !peer->self ? (peer->up ? peer->pass : 0) : latest->pass;
         if (claim == NULL) {
             who.name = errand->from;
             who.is_guest = true; /* The default user may lack the right to name a connection. */
-        } else if (known_pass != 0) {
-            fl__login_pass_text(known_pass, pass);
+        } else if (latest->pass != 0) {
+            fl__login_pass_text(latest->pass, pass);
             who.name = claim->from;
         }
+        if (strcmp(errand->node, latest->overview.common.node.name) != 0)
+            snprintf(errand->query.ask.member, sizeof errand->query.ask.member, "%s", errand->node);
         errand->query.ask.talk.keys = poller->keys;
         fl__member_request_ask(&errand->query, &poller->names, &place, &who, errand->words, now,
                                FL__ERRAND_S);

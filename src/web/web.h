@@ -17,6 +17,7 @@
  *   member_request.c  a request to one member
  *   names.c           where a member's name leads
  *   validate.c        whether an answer may be shown
+ *   redact.c          what an answer may not show while the users are not confirmed
  *   cluster_view.c    the answers put together: what is streamed
  *   login.c           who a visitor is, and whether he may see the cluster
  *   admin.c           /admin: what may be done on the page, if that is allowed */
@@ -160,7 +161,7 @@ void fl__event_stream_welcome(struct fl__event_stream *stream,
 void fl__event_stream_wake(struct fl__event_stream *stream);
 int fl__event_stream_wake_file(const struct fl__event_stream *stream);
 
-/* ---------------------------------------- names.c, member_request.c, validate.c, cluster_view.c, poller.c */
+/* ------------------------------ names.c, member_request.c, validate.c, redact.c, cluster_view.c, poller.c */
 
 #define FL__NAMES_MAX 32
 #define FL__FOUND_SIZE 128
@@ -237,6 +238,9 @@ struct cJSON *fl__validate_event(const char *text);
 struct cJSON *fl__validate_history(const char *text, const char *name); /* To FAIRLEAD HISTORY, likewise. */
 /* Whether two views differ in nothing but what changes all the time. */
 bool fl__validate_is_same(const char *a, const char *b);
+/* The view without the texts of its entries after `shown_max`; if it has such entries, also without its keys.
+ * To be freed. NULL: it is no view of that member, or there is no memory. */
+char *fl__redact_view(const char *text, const char *name, fl_index shown_max);
 
 struct fl__cluster_view *fl__cluster_view_create(void); /* NULL: no memory. */
 void fl__cluster_view_destroy(struct fl__cluster_view *cluster);
@@ -277,7 +281,7 @@ struct fl__claim {
 
 /* A command for a node. The caller's until it is run, and from `done` on. */
 struct fl__errand {
-    char node[FL_NAME_MAX];                  /* Empty: this one. */
+    char node[FL_NAME_MAX];                  /* Empty: this one. Only FAIRLEAD can go to another one. */
     const char *words[5];                    /* The last one NULL. */
     const char *from;                        /* Without a claim: the visitor, for the node's log; or NULL. */
     const struct fl__claim *claim;           /* Who wants it; NULL: somebody who has not said. */

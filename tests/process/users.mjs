@@ -85,7 +85,7 @@ async function theWebPortNamesItsVisitor(headers) {
   const url = `http://127.0.0.1:${port + 2}`;
   const body = '{"node":"n2"}';
   headers = { 'Content-Type': 'application/json', Origin: url, 'X-Fairlead': '1', ...headers };
-  const count = () => logOf('n2').match(/name="web:127.0.0.1:\d+" command="FAIRLEAD CAMPAIGN"/g)?.length ?? 0;
+  const count = () => logOf('n1').match(/name="web:127.0.0.1:\d+" to="n2" command="FAIRLEAD CAMPAIGN"/g)?.length ?? 0;
   const before = count();
   assert.ok([200, 409].includes((await fetch(`${url}/admin/campaign`, { method: 'POST', headers, body })).status));
   await until('the line about the visitor', () => count() > before);

@@ -28,17 +28,22 @@ struct site {
     uint16_t port;
 };
 
-static void open_site(struct site *site, enum fl_web_admin admin)
+static void open_site_in(struct site *site, struct world *world, enum fl_web_admin admin)
 {
     const struct fl_web_options options = {.address = "127.0.0.1:0", .version = "0.1.0", .admin = admin};
     struct fl_error_report report;
     start_member(&site->member, "n1");
-    site->world = world_create();
+    site->world = world;
     snprintf(site->world->server->settings.client, sizeof site->world->server->settings.client,
              "127.0.0.1:%u", (unsigned)site->member.port);
     assert_int_equal(fl_web_start(&site->web, site->world->server, &options, &report), FL_OK);
     site->port = fl_web_port(site->web);
     world_wait(site->world, 200000); /* The node confirms its users. */
+}
+
+static void open_site(struct site *site, enum fl_web_admin admin)
+{
+    open_site_in(site, world_create(), admin);
 }
 
 static void close_site(struct site *site)
@@ -434,6 +439,79 @@ static void test_a_member_is_found_by_its_name(void **state)
     close_site(&site);
 }
 
+/* The two newest entries set the key k to "value-" and their index. */
+static void say_two_writes(const struct member *member, int fd)
+{
+    char view[1024], text[1536];
+    const unsigned last = member->last;
+    snprintf(
+        view, sizeof view,
+        "{\"name\":\"%s\",\"up\":true,\"role\":\"leader\",\"health\":\"healthy\",\"last\":%u,\"commit\":1,"
+        "\"term\":3," MEMBER_REST ",\"first\":%u,\"peers\":[],"
+        "\"log\":[[3,\"c\",\"SET k value-%u\"],[3,\"c\",\"SET k value-%u\"]],\"keys\":[{\"database\":0,"
+        "\"key\":\"k\",\"index\":%u,\"type\":\"string\",\"count\":1,\"value\":[\"value-%u\"]}]}",
+        member->name, last, last - 1, last - 1, last, last, last);
+    snprintf(text, sizeof text, "*4\r\n$4\r\nb002\r\n:1\r\n*0\r\n$%zu\r\n%s\r\n", strlen(view), view);
+    say(fd, text);
+}
+
+static void test_an_unconfirmed_node_shows_no_write_that_it_has_not_committed(void **state)
+{
+    struct site site;
+    struct member other;
+    char *text = calloc(1, TEXT_SIZE);
+    (void)state;
+    open_site(&site, FL_WEB_ADMIN_OFF);
+    start_member(&other, "n2");
+    set_say(&other, say_two_writes);
+    set_last(&other, 19);
+    set_client(&site, 1, "127.0.0.1", other.port);
+    int fd = browser_open(site.port, "/live");
+    assert_true(browser_await(fd, text, TEXT_SIZE, "[\"value-19\"]", BROWSER_PATIENCE_MS));
+
+    /* The node is cut off, with entries in its log that the others will replace. */
+    site.world->node->holds_reads = true;
+    site.world->node->status.commit = 20;
+    site.world->node->status.last = 30;
+    world_wait(site.world, 1000000);
+    const unsigned asked = times_asked(&other);
+    while (times_asked(&other) < asked + 2) /* Then a round has begun with the new publication. */
+        usleep(10000);
+    set_last(&other, 20);
+    assert_true(browser_await(fd, text, TEXT_SIZE, "[\"value-20\"]", BROWSER_PATIENCE_MS));
+    set_last(&other, 21);
+    assert_true(browser_await(fd, text, TEXT_SIZE, "value-20\"],[3,\"c\",\"\"]]}", BROWSER_PATIENCE_MS));
+    assert_non_null(strstr(text, "\"up\":true,\"role\":\"leader\",\"health\":\"healthy\",\"last\":21"));
+    assert_null(strstr(text, "value-21"));
+    close(fd);
+    free(text);
+    close_site(&site);
+    stop_member(&other);
+}
+
+static void test_members_are_asked_without_a_password(void **state)
+{
+    struct site site;
+    struct member other;
+    struct fl_server_options options;
+    char *text = calloc(1, TEXT_SIZE);
+    (void)state;
+    world_options(&options);
+    options.password = "secret";
+    open_site_in(&site, world_create_with(&options), FL_WEB_ADMIN_OFF);
+    start_member(&other, "n2"); /* It has sent no pass. */
+    set_last(&other, 19);
+    set_client(&site, 1, "127.0.0.1", other.port);
+    int fd = browser_send(site.port, "GET /live HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+                                     "Authorization: Basic OnNlY3JldA==\r\n\r\n");
+    assert_true(browser_await(fd, text, TEXT_SIZE, "\"last\":19", BROWSER_PATIENCE_MS));
+    close(fd);
+    free(text);
+    close_site(&site);
+    stop_member(&other);
+    assert_int_equal(other.authenticated, 0);
+}
+
 /* -------------------------------------------------------------------------------------------------- doing */
 
 #define ITSELF "X-Fairlead: 1\r\nContent-Type: application/json\r\n"
@@ -453,8 +531,6 @@ static void test_what_the_page_sends_is_done(void **state)
                   "ERR n1 leads already\n");
     expect_answer(browser_ask(site.port, "POST", "/admin/campaign", ITSELF, "{}"), 409,
                   "ERR n1 leads already\n");
-    expect_answer(browser_ask(site.port, "POST", "/admin/campaign", ITSELF, "{\"node\":\"n2\"}"), 409,
-                  "no member of that name can be reached\n");
     static const char *const bad[] = {"", "[]", "{\"key\":\"a\"}", "{\"key\":\"\",\"value\":\"1\"}",
                                       "{\"key\":1,\"value\":2}"};
     for (size_t k = 0; k < sizeof bad / sizeof bad[0]; k++)
@@ -484,6 +560,25 @@ static void test_what_the_page_sends_is_done(void **state)
     expect_answer(browser_ask(site.port, "POST", "/", ITSELF, "{}"), 405, "");
     expect_answer(browser_ask(site.port, "PUT", "/admin/write", ITSELF, "{}"), 405, "Allow: GET, HEAD\r\n");
     expect_answer(browser_get(site.port, "/admin/write"), 404, "");
+    close_site(&site);
+}
+
+static void test_a_visitors_password_goes_to_no_other_member(void **state)
+{
+    struct site site;
+    struct member other;
+    (void)state;
+    open_site(&site, FL_WEB_ADMIN_LOOPBACK);
+    start_member(&other, "n2");
+    set_client(&site, 1, "127.0.0.1", other.port);
+    expect_answer(browser_ask(site.port, "POST", "/admin/campaign",
+                              ITSELF "Authorization: Basic OnNlY3JldA==\r\n", "{\"node\":\"n2\"}"),
+                  409, "");
+    stop_member(&other);
+    assert_string_equal(other.heard, "");
+    pthread_mutex_lock(&site.member.mutex);
+    assert_non_null(strstr(site.member.heard, "FORWARD\r\n$2\r\nn2\r\n$8\r\nCAMPAIGN\r\n"));
+    pthread_mutex_unlock(&site.member.mutex);
     close_site(&site);
 }
 
@@ -601,7 +696,10 @@ int main(void)
         cmocka_unit_test(test_only_so_many_may_watch),
         cmocka_unit_test(test_the_stream_passes_proxies_and_is_for_no_other_page),
         cmocka_unit_test(test_a_member_is_found_by_its_name),
+        cmocka_unit_test(test_an_unconfirmed_node_shows_no_write_that_it_has_not_committed),
+        cmocka_unit_test(test_members_are_asked_without_a_password),
         cmocka_unit_test(test_what_the_page_sends_is_done),
+        cmocka_unit_test(test_a_visitors_password_goes_to_no_other_member),
         cmocka_unit_test(test_what_was_sent_and_not_answered_may_have_been_done),
         cmocka_unit_test(test_what_another_page_sends_is_refused),
         cmocka_unit_test(test_doing_is_not_offered_to_a_whole_network_by_accident),
