@@ -6,7 +6,7 @@
 #   tests/package/make_api.sh "$(tools/last-release)" words.c queue.c 'sqlite_*.h' python/dictionary.py
 #
 # Name the examples that api.sh and the Python tests run, and the headers that they include.
-# `tar -tf tests/package/api-10.tar.xz` shows the choice for an earlier release.
+# `tar -tf tests/package/api-11.tar.xz` shows the choice for an earlier release.
 set -eu
 [ $# -ge 2 ] || { echo "usage: $0 COMMIT EXAMPLE..." >&2 && exit 2; }
 commit=$1

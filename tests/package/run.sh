@@ -105,7 +105,7 @@ export PASSED_PROGRAMS="$scratch/passed"
 for release in "$here"/api-*.tar.xz; do
     sh "$here/api.sh" "$release" || fail "see above"
 done
-for release in api-8 api-9 api-10; do
+for release in api-8 api-9 api-10 api-11; do
     OLD_HEADERS=1 sh "$here/api.sh" "$here/$release.tar.xz" || fail "see above"
 done
 rm "$(pkg-config --variable=libdir fairlead)"/libfairlead.so*

@@ -208,6 +208,9 @@ const PATHS = {
   'start on the data of 0.9.0': { verbs: [], take: () => upgradeFrom('level-16.tar.xz') },
   'upgrade from 0.9.0': { verbs: [], take: finishUpgrade },
   'start on the data of 0.10.0': { verbs: [], take: () => upgradeFrom('level-17.tar.xz') },
+  'upgrade from 0.10.0': { verbs: [], take: finishUpgrade },
+  'start on the data of 0.11.0': { verbs: [], take: () => upgradeFrom('level-18.tar.xz') },
+  'upgrade from 0.11.0': { verbs: [], take: finishUpgrade },
 };
 
 // ----------------------------------------------------------------------------------- nothing stays out of the tables
