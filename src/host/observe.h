@@ -36,4 +36,13 @@ struct fl__probe_facts {
 void fl__node_enable_client_probes(struct fl_node *node);
 struct fl__probe_facts fl__node_probe_facts(const struct fl_node *node);
 
+/* Bytes of the server that the node tells its connected members: see struct fl__peer_values. */
+void fl__node_set_local_values(struct fl_node *node, const char *data, size_t size);
+/* Those of this node or of a connected member, valid until the node's next turn. Returns their size, or 0. */
+size_t fl__node_local_values(struct fl_node *node, fl_id member, const char **data);
+/* Whether these members are a majority of the voters; in a joint configuration, of both sets of voters. */
+bool fl__node_is_majority(const struct fl_node *node, const fl_id *members, uint32_t count);
+/* The `level` and `restored_us` that struct fl_entry will have for an entry of the node's log. */
+void fl__node_entry_era(const struct fl_node *node, fl_index index, uint32_t *level, uint64_t *restored_us);
+
 #endif

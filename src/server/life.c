@@ -91,6 +91,7 @@ struct fl__server_life {
     void (*closed)(void *context);
     void *closed_context;
     bool leaves_keys; /* See fl_server_leave_keys(). */
+    bool has_notice;  /* A notice has said that the node is ready, and no kick has run since. */
 };
 
 static void on_kick(struct fl_io_op *op);
@@ -130,6 +131,11 @@ static void on_kick(struct fl_io_op *op)
     server->kick_is_set = false;
     server->reads->work = 0;
     server->now = server->io->vtable->now(server->io);
+    if (server->life->has_notice) { /* The files and options of a new cluster precede its clients' writes. */
+        server->life->has_notice = false;
+        fl__password_rotation_round(server);
+        fl__shared_settings_look(server);
+    }
     fl__confirm_kick(server);
     resume_all(server);
     if (server->tick->is_wanted)
@@ -268,6 +274,10 @@ static void on_notice(void *context, struct fl_node *node)
         server->availability.is_out = false;
     fl__sentinel_notice(&server->life->sentinel, server, &status);
     fl__drain_notice(server, &status);
+    if (status.ready && !server->stopping) {
+        server->life->has_notice = true;
+        fl__server_kick(server);
+    }
 }
 
 static void on_event(void *context, const struct fl_node_event *event)
@@ -299,7 +309,7 @@ static void use_store(struct fl_server *server, struct fl__store *store)
     server->users = fl__store_users(store);
     server->cluster = fl__cluster_values(store);
     fl__key_use_configure(store, &server->settings.lfu);
-    fl__login_tell_password(server);
+    fl__login_use_store(server);
     fl__tracking_observe(server);
 }
 
@@ -356,7 +366,7 @@ static bool create_plain_modules(struct fl_server *server)
 }
 
 /* False: no memory. */
-static bool create_modules(struct fl_server *server)
+static bool create_modules(struct fl_server *server, const char *password)
 {
     const uint64_t seed = XXH3_64bits(server->settings.run_id, sizeof server->settings.run_id);
     return (server->task.fiber = fl__fiber_create(false)) != NULL &&
@@ -365,8 +375,8 @@ static bool create_modules(struct fl_server *server)
            (server->memory = fl__footprint_create(server)) != NULL &&
            (server->figures = fl__figures_create()) != NULL &&
            (server->slowlog = fl__slowlog_create()) != NULL &&
-           (server->logins = fl__login_state_create(server->options.node.pass, server->settings.password)) !=
-               NULL &&
+           (server->logins = fl__login_state_create(server->options.node.pass)) != NULL &&
+           (server->rotation = fl__password_rotation_create(password)) != NULL &&
            (server->waiters = fl__waiters_create(seed)) != NULL &&
            (server->tracking = fl__tracking_create(seed)) != NULL &&
            (server->overload = fl__overload_create()) != NULL &&
@@ -403,7 +413,7 @@ static bool init(struct fl_server *server, struct fl_io *io, const struct fl_ser
     server->saves->wall_us = io->vtable->wall_clock_us(io);
     fl__server_options_copy(server, options);
     make_run_id(server);
-    if (!fl__setting_init(server) || !create_modules(server))
+    if (!fl__setting_init(server) || !create_modules(server, options->password))
         return false;
     server->store = fl__store_create(&fl__commands, 0); /* An empty one, until the cluster's id is known. */
     if (server->store != NULL)
@@ -453,6 +463,7 @@ static void free_server(struct fl_server *server)
     free(server->leader);
     free(server->drain);
     free(server->resetting);
+    free(server->rotation);
     free(server->pause);
     free(server->confirmations);
     free(server->input);
@@ -533,8 +544,10 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
         fl_node_open(&server->node, server->io, &server->options.node, &machine, report) != FL_OK)
         return report->error;
     /* To the replicas of another application, their witness must look like one of them. */
-    if (is_for_redis)
+    if (is_for_redis) {
         fl__node_commands_attach(server);
+        fl__local_values_publish(server);
+    }
     if (is_for_redis && fl__counts_attach(server) != FL_OK)
         return fl__server_report(report, FL_ENOMEM, "memory could not be allocated");
     if (fl_node_zone(server->node, server->settings.zone) != FL_OK)

@@ -106,12 +106,13 @@ void fl__server_options_copy(struct fl_server *server, const struct fl_server_op
     server->options.zone = server->settings.zone;
     copy_text(server->settings.version, sizeof server->settings.version, options->version);
     copy_text(server->settings.directory, sizeof server->settings.directory, options->node.directory);
-    copy_text(server->settings.password, sizeof server->settings.password, options->password);
-    server->settings.password_size = strlen(server->settings.password);
+    server->settings.local.has_password = or_empty(options->password)[0] != '\0';
+    if (server->settings.local.has_password)
+        fl__sha256_text(fl__bytes_of(options->password), server->settings.local.password);
     server->options.listen = server->settings.listen;
     server->options.web = server->settings.web;
     server->options.version = server->settings.version;
-    server->options.password = server->settings.password;
+    server->options.password = NULL;
     (void)!fl__notify_parse(fl__bytes_of(or_empty(options->notify_keyspace_events)),
                             &server->settings.notify);
     server->options.notify_keyspace_events = NULL;
@@ -140,18 +141,15 @@ static int take_setting(struct fl_server *server, const struct fl_server_setting
 {
     uint32_t setting = fl__setting_find(fl__bytes_of(given->name));
     const char *why = "Redis 7.0 has no such setting";
+    /* Redis' settings are about clients and keys, which a witness lacks. But its eviction options vote. */
+    if (server->options.node.is_witness && !fl__setting_is_voted_on(setting))
+        return FL_OK;
     if (setting < fl__setting_count())
         why = fl__setting_set(server, setting, fl__bytes_of(given->value), change);
     if (why != NULL)
         return fl__server_report(report, FL_EINVAL, "redis.%s cannot be \"%.128s\"\n  now    %s", given->name,
                                  given->value, why);
     return FL_OK;
-}
-
-/* Redis' settings are about clients and keys, so a witness takes none. */
-static uint32_t count_settings(const struct fl_server_options *options)
-{
-    return options->node.is_witness ? 0 : options->setting_count;
 }
 
 int fl_server_check_options(const struct fl_server_options *options, struct fl_error_report *report)
@@ -165,8 +163,9 @@ int fl_server_check_options(const struct fl_server_options *options, struct fl_e
         return fl__server_report(report, FL_ENOMEM, "memory could not be allocated");
     struct fl__config config = {0};
     nobody->config = &config;
+    nobody->options.node.is_witness = options->node.is_witness;
     snprintf(nobody->settings.listen, sizeof nobody->settings.listen, "%s", or_empty(options->listen));
-    for (uint32_t k = 0; k < count_settings(options) && result == FL_OK; k++)
+    for (uint32_t k = 0; k < options->setting_count && result == FL_OK; k++)
         result = take_setting(nobody, &options->settings[k], false, report);
     free(nobody);
     return result;
@@ -177,7 +176,7 @@ int fl__server_options_apply_settings(struct fl_server *server, const struct fl_
 {
     if (options->config_file != NULL && (server->settings.config_file = strdup(options->config_file)) == NULL)
         return fl__server_report(report, FL_ENOMEM, "memory could not be allocated");
-    for (uint32_t k = 0; k < count_settings(options); k++) {
+    for (uint32_t k = 0; k < options->setting_count; k++) {
         int result = take_setting(server, &options->settings[k], true, report);
         if (result != FL_OK)
             return result;

@@ -40,6 +40,29 @@ bool fl__admin_is_probed(const struct fl__admin *admin)
     return fl__node_probe_facts(admin->node).is_probed;
 }
 
+void fl__admin_set_local_values(struct fl__admin *admin, struct fl__bytes values)
+{
+    fl__node_set_local_values(admin->node, values.data, values.size);
+}
+
+struct fl__bytes fl__admin_local_values(const struct fl__admin *admin, fl_id member)
+{
+    struct fl__bytes values = {0};
+    values.size = fl__node_local_values(admin->node, member, &values.data);
+    return values;
+}
+
+bool fl__admin_is_majority(const struct fl__admin *admin, const fl_id *members, uint32_t count)
+{
+    return fl__node_is_majority(admin->node, members, count);
+}
+
+void fl__admin_entry_era(const struct fl__admin *admin, fl_index index, uint32_t *level,
+                         uint64_t *restored_us)
+{
+    fl__node_entry_era(admin->node, index, level, restored_us);
+}
+
 int fl__admin_poll_attach(struct fl__admin *admin, const struct fl__poll_hooks *hooks, void *context)
 {
     return fl__poll_attach(admin->node, hooks, context);

@@ -57,6 +57,12 @@ void fl__admin_enable_client_probes(struct fl__admin *admin);
 bool fl__admin_is_probed(const struct fl__admin *admin);
 /* Bit k: this node's probes of peers[k] of the status fail. */
 uint32_t fl__admin_unreached_ports(const struct fl__admin *admin);
+/* For the server: the functions of the same names in host/observe.h. */
+void fl__admin_set_local_values(struct fl__admin *admin, struct fl__bytes values);
+struct fl__bytes fl__admin_local_values(const struct fl__admin *admin, fl_id member);
+bool fl__admin_is_majority(const struct fl__admin *admin, const fl_id *members, uint32_t count);
+void fl__admin_entry_era(const struct fl__admin *admin, fl_index index, uint32_t *level,
+                         uint64_t *restored_us);
 /* For the server: the functions of the same names in host/members/poll.h. */
 FL_MUST_USE int fl__admin_poll_attach(struct fl__admin *admin, const struct fl__poll_hooks *hooks,
                                       void *context);

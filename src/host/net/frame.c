@@ -305,6 +305,9 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *st
     fl__buffer_number(out, standing->client_probes.unreached, 2);
     fl__buffer_number(out, standing->health.apply_window, 4);
     fl__buffer_number(out, standing->health.cannot_succeed, 1);
+    fl__buffer_number(out, standing->local_values.size, 1);
+    for (uint8_t k = 0; k < standing->local_values.size; k++)
+        fl__buffer_number(out, (uint8_t)standing->local_values.data[k], 1);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -314,6 +317,16 @@ static void get_client_probes(struct fl__cursor *cursor, struct fl__client_probe
     out->roster_hash = fl__cursor_number(cursor, 8);
     out->reached = (uint16_t)fl__cursor_number(cursor, 2);
     out->unreached = (uint16_t)fl__cursor_number(cursor, 2);
+}
+
+/* A later version may tell more than this one has room for. */
+static void get_local_values(struct fl__cursor *cursor, struct fl__peer_values *out)
+{
+    for (uint64_t left = fl__cursor_number(cursor, 1); left > 0; left--) {
+        const char byte = (char)fl__cursor_number(cursor, 1);
+        if (out->size < sizeof out->data)
+            out->data[out->size++] = byte;
+    }
 }
 
 int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *out)
@@ -381,6 +394,8 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *ou
         out->health.apply_window = (uint32_t)fl__cursor_number(&cursor, 4);
         out->health.cannot_succeed = fl__cursor_number(&cursor, 1) & 1;
     }
+    if (cursor.left > 0)
+        get_local_values(&cursor, &out->local_values);
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }
 

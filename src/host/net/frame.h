@@ -184,6 +184,11 @@ struct fl__client_probes {
     bool is_enabled; /* The member is a Redis server: it sends probes, and expects them. */
 };
 _Static_assert(FL_MEMBERS_MAX <= 16, "a set of members has 16 bits");
+/* What a Redis server tells of its own files and options: see server/state/local_values.h. */
+struct fl__peer_values {
+    uint8_t size; /* 0: the member tells nothing. */
+    char data[71];
+};
 /* The state that a node reports to its connected peers: see node/peer_state.h. */
 struct fl__peer_state {
     bool takes_part, founded;
@@ -209,6 +214,7 @@ struct fl__peer_state {
     bool is_room_final;         /* Its disk has refused more. */
     enum fl_resource lacks;     /* With `is_full`. */
     struct fl__client_probes client_probes;
+    struct fl__peer_values local_values;
 };
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *state);
 FL_MUST_USE int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *out);

@@ -319,6 +319,11 @@ static inline struct fl_entry describe(const struct fl_node *node, const struct 
     };
 }
 
+uint64_t fl__apply_restored_us(const struct fl_node *node, fl_index index)
+{
+    return find_restored(node, index);
+}
+
 struct fl_entry fl__apply_describe(const struct fl_node *node, const struct fl__entry *entry,
                                    uint64_t time_us, bool is_skipped)
 {

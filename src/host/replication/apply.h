@@ -35,4 +35,6 @@ void fl__apply_tidy(struct fl_node *node);     /* After each round: reads ahead,
 
 extern const struct fl__module fl__apply_module;
 
+uint64_t fl__apply_restored_us(const struct fl_node *node, fl_index index); /* As in struct fl_entry. */
+
 #endif

@@ -44,9 +44,11 @@ struct fl__user {
     bool is_closed;      /* With tracks_files: a password was removed, so having none opens no node. */
     bool is_free;        /* Everything is allowed. */
     enum fl__sanitizes sanitizes;
-    struct fl__text_list passwords;    /* fl__sha256_text() of each. */
+    /* The default user: counts the changes of its passwords from FL__AGREEMENT_LEVEL on. 0: none yet. */
+    int64_t password_changes;
+    struct fl__text_list passwords;    /* fl__sha256_text() of each; file_passwords.h has the marks. */
     struct fl__text_list file_records; /* acl_file.h: replaced and revoked passwords. */
-    struct fl__text_list file_holders; /* acl_file.h: the password in each member's file. */
+    struct fl__text_list file_holders; /* acl_file.h: levels 15 to 18 only. */
     struct fl__selector *selectors;
     uint32_t selector_count; /* At least one, the user's own. */
 };

@@ -68,11 +68,6 @@ bool fl__user_put_record(struct fl__user *user, struct fl__file_record record)
 
 /* ---------------------------------------------------------------------------------------- valid passwords */
 
-bool fl__user_has_added(const struct fl__user *user, const char *hash)
-{
-    return fl__hashes_contain(&user->passwords, hash);
-}
-
 bool fl__user_admits(const struct fl__user *user, const char *hash)
 {
     struct fl__file_record record;
@@ -82,7 +77,7 @@ bool fl__user_admits(const struct fl__user *user, const char *hash)
         return true;
     /* An unknown password may be a revoked one. */
     return user->tracks_files &&
-           (fl__user_has_added(user, hash) || fl__hashes_contain(&user->file_holders, hash));
+           (fl__hashes_contain(&user->passwords, hash) || fl__hashes_contain(&user->file_holders, hash));
 }
 
 bool fl__user_is_open(const struct fl__user *user)
@@ -90,51 +85,28 @@ bool fl__user_is_open(const struct fl__user *user)
     return user->admits_unknown && user->passwords.count == 0 && !user->is_closed;
 }
 
-static bool is_in_overlap(const struct fl__file_record *record, int64_t now_s)
+bool fl__user_asks_for_password(const struct fl__user *user, const struct fl__own_file *own)
 {
-    return record->kind != FL__FILE_REVOKED && now_s < record->until_s;
+    const bool has_had_password = !fl__user_is_open(user) || user->file_holders.count > 0;
+    return !user->needs_no_password && (has_had_password || own->hash != NULL);
 }
 
-static bool has_valid_password(const struct fl__user *user, const struct fl__own_file *own)
+/* The node's own file counts only until the log is the judge: below FL__AGREEMENT_LEVEL, and in a cluster
+ * that has never had a password. */
+static bool accepts_own_file(const struct fl__user *user, const struct fl__own_file *own)
 {
-    return own->has_password && fl__user_admits(user, own->held.hash);
+    const bool is_judged_by_log = user->password_changes > 0 && !fl__user_is_open(user);
+    return own->hash != NULL && !is_judged_by_log && fl__user_admits(user, own->hash);
 }
 
-/* A node knows before the log does that its file has replaced a backup's password, or its own. */
-static bool is_outdated(const struct fl__file_record *holder, const struct fl__own_file *own)
-{
-    if (!fl__holders_share_cluster(holder->holder, own->held.holder))
-        return true;
-    return holder->holder == own->held.holder &&
-           (!own->has_overlap || fl__sha256_text_equal(holder->hash, own->previous.hash));
-}
-
-static bool is_held_by_member(const struct fl__user *user, const struct fl__own_file *own, const char *hash)
-{
-    const bool trusts_own = has_valid_password(user, own);
-    struct fl__file_record holder;
-    bool is_held = false;
-    for (size_t at = 0; fl__file_records_next(&user->file_holders, &at, &holder);)
-        is_held |= fl__sha256_text_equal(hash, holder.hash) && !(trusts_own && is_outdated(&holder, own));
-    return is_held;
-}
-
-/* The node's own record counts until the log has one. */
-static bool is_replaced_lately(const struct fl__user *user, const struct fl__own_file *own, const char *hash)
+bool fl__user_accepts(const struct fl__user *user, const struct fl__own_file *own, const char *hash)
 {
     struct fl__file_record record;
-    return (fl__sha256_text_equal(hash, own->previous.hash) && is_in_overlap(&own->previous, own->now_s)) ||
-           (fl__file_records_find(&user->file_records, hash, &record) && is_in_overlap(&record, own->now_s));
-}
-
-bool fl__user_files_accept(const struct fl__user *user, const struct fl__own_file *own, const char *hash)
-{
-    if (!fl__user_admits(user, hash))
-        return false;
-    const bool is_own = own->has_password && fl__sha256_text_equal(hash, own->held.hash);
-    if (own->has_password && own->is_overridden)
-        return is_own;
-    return is_held_by_member(user, own, hash) || is_own || is_replaced_lately(user, own, hash);
+    const bool is_own = accepts_own_file(user, own) && fl__sha256_text_equal(hash, own->hash);
+    const bool is_in_overlap = fl__file_records_find(&user->file_records, hash, &record) &&
+                               fl__file_record_is_in_overlap(&record, own->now_s);
+    const bool is_held = fl__hashes_contain(&user->file_holders, hash);
+    return fl__hashes_contain(&user->passwords, hash) || is_own || is_held || is_in_overlap;
 }
 
 /* -------------------------------------------------------------------------------- the list of ACL GETUSER */
@@ -145,17 +117,16 @@ static bool add_once(struct fl__text_list *hashes, const char *hash)
     return fl__text_list_find(hashes, text) != NULL || fl__text_list_add(hashes, 0, text);
 }
 
-/* Adds the hashes of the records that this node accepts. */
+/* Adds the hashes with which the texts begin, as far as this node accepts them. */
 static bool add_accepted(const struct fl__user *user, const struct fl__own_file *own,
-                         const struct fl__text_list *records, struct fl__text_list *out)
+                         const struct fl__text_list *texts, struct fl__text_list *out)
 {
-    struct fl__file_record record;
+    struct fl__bytes text;
+    char mark;
     bool is_whole = true;
-    for (size_t at = 0; is_whole && fl__file_records_next(records, &at, &record);) {
-        const bool is_current = record.kind == FL__FILE_HELD || is_in_overlap(&record, own->now_s) ||
-                                fl__sha256_text_equal(record.hash, own->held.hash);
-        if (is_current && fl__user_files_accept(user, own, record.hash))
-            is_whole = add_once(out, record.hash);
+    for (size_t at = 0; is_whole && fl__text_list_next(texts, &at, &mark, &text);) {
+        if (texts == &user->passwords || fl__user_accepts(user, own, text.data))
+            is_whole = add_once(out, text.data);
     }
     return is_whole;
 }
@@ -163,19 +134,13 @@ static bool add_accepted(const struct fl__user *user, const struct fl__own_file 
 bool fl__user_list_passwords(const struct fl__user *user, const struct fl__own_file *own,
                              struct fl__text_list *out)
 {
-    const bool uses_files = !user->needs_no_password && (user->admits_unknown || user->tracks_files) &&
-                            (own->has_password || !fl__user_is_open(user));
-    struct fl__bytes hash;
-    char mark;
-    bool is_whole = true;
-    if (!uses_files)
-        return fl__text_list_copy(out, &user->passwords);
     *out = (struct fl__text_list){0};
-    /* As in Redis, requirepass comes first, unless it was removed and added again. */
-    if (has_valid_password(user, own) && !fl__hashes_contain(&user->file_records, own->held.hash))
-        is_whole = add_once(out, own->held.hash);
-    for (size_t at = 0; is_whole && fl__text_list_next(&user->passwords, &at, &mark, &hash);)
-        is_whole = add_once(out, hash.data);
-    return is_whole && add_accepted(user, own, &user->file_holders, out) &&
+    if (user->needs_no_password)
+        return true;
+    /* As in Redis, requirepass comes first. */
+    if (accepts_own_file(user, own) && !add_once(out, own->hash))
+        return false;
+    return add_accepted(user, own, &user->passwords, out) &&
+           add_accepted(user, own, &user->file_holders, out) &&
            add_accepted(user, own, &user->file_records, out);
 }

@@ -1,14 +1,14 @@
-/* acl_file.h - which passwords the nodes' password files give to the default user. See
- * docs/design/server.md#password-files.
+/* acl_file.h - which passwords log in as a user, and the default user's records about password files.
  *
- * A password is valid while a member's file holds it, and during an overlap after that. A revoked password is
- * not valid, whatever the files hold. The user has two lists of records (file_record.h) for this:
+ * From FL__AGREEMENT_LEVEL on, the user's list of passwords is the only judge (file_passwords.h). The records
+ * (file_record.h) then only remember passwords that have ended or were revoked. Below that level, they also
+ * make passwords valid:
  *
  *   file_holders   One record of the kind "held" for each member's file.
  *   file_records   The end of the overlap for each replaced password, and the revocations.
  *
  * Levels 13 and 14 had no holders, and their entries keep their meaning. So a user follows their rules until
- * its first record of the kind "held" sets `tracks_files`. */
+ * its first record of the kind "held", or its conversion, sets `tracks_files`. */
 #ifndef FL_KEYSPACE_ACL_ACL_FILE_H
 #define FL_KEYSPACE_ACL_ACL_FILE_H
 
@@ -25,23 +25,21 @@ struct fl__user;
 
 /* What one node knows beside the log. It is no part of the replicated state. */
 struct fl__own_file {
-    struct fl__file_record held;          /* The node's password. */
-    struct fl__file_record previous;      /* The password that `held` has replaced; zeroed: none. */
-    char file_hash[FL__SHA256_TEXT_SIZE]; /* Of the file's password, which CONFIG SET may have replaced. */
-    bool has_password, has_overlap;
-    bool is_overridden; /* The password is from CONFIG SET requirepass. */
+    const char *hash; /* Of the password in the node's file; NULL: it has none. */
     int64_t now_s;
 };
 
 /* Stores a date or a revocation. The later of two dates counts, and a revocation stays. False: no memory. */
 FL_MUST_USE bool fl__user_put_record(struct fl__user *user, struct fl__file_record record);
 
-bool fl__user_has_added(const struct fl__user *user, const char *hash); /* By >PASSWORD; in constant time. */
-/* Whether a file can make this password valid. */
+/* Whether files can make this password valid. */
 bool fl__user_admits(const struct fl__user *user, const char *hash);
-bool fl__user_is_open(const struct fl__user *user); /* A node without a password file needs no login. */
-/* Whether the files make a password valid on the node of `own`. */
-bool fl__user_files_accept(const struct fl__user *user, const struct fl__own_file *own, const char *hash);
+/* Whether the list has never had a password. Holders do not count here. */
+bool fl__user_is_open(const struct fl__user *user);
+/* Whether a client of the node of `own` needs a password to log in as this user. */
+bool fl__user_asks_for_password(const struct fl__user *user, const struct fl__own_file *own);
+/* Whether this is one of the user's passwords on that node. The time does not depend on the hash. */
+bool fl__user_accepts(const struct fl__user *user, const struct fl__own_file *own, const char *hash);
 /* Lists the hashes of all passwords that this node accepts. The caller releases *out. False: no memory. */
 FL_MUST_USE bool fl__user_list_passwords(const struct fl__user *user, const struct fl__own_file *own,
                                          struct fl__text_list *out);

@@ -10,6 +10,7 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_file.h"
 #include "keyspace/acl/acl_parse.h"
+#include "keyspace/acl/file_passwords.h"
 #include "keyspace/entry/command_level.h"
 
 #include <stdlib.h>
@@ -325,8 +326,11 @@ static const char *add_password(struct fl__user *user, struct fl__bytes hash, bo
         if (!fl__user_put_record(user, record))
             return FL__ACL_NO_MEMORY;
     }
-    if (fl__text_list_find(&user->passwords, hash) == NULL && !fl__text_list_add(&user->passwords, 0, hash))
+    char *mark = fl__text_list_find(&user->passwords, hash);
+    if (mark == NULL && !fl__text_list_add(&user->passwords, FL__PASSWORD_IS_ADDED, hash))
         return FL__ACL_NO_MEMORY;
+    if (mark != NULL && *mark == FL__PASSWORD_IS_LEAVING)
+        *mark = FL__PASSWORD_IS_ADDED;
     user->needs_no_password = false;
     if (!keeps_files)
         forget_files(user);

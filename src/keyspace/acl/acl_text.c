@@ -5,13 +5,15 @@
  *                           parentheses, and ends with the first one that closes.
  *
  * The words "password-file", "tracks-files" and "closed" are flags of the default user in acl.h. The records
- * of acl_file.h follow them, and then the user's other passwords. */
+ * of acl_file.h follow them, and then the user's list of passwords. From FL__AGREEMENT_LEVEL on, the flags end
+ * with "changes:N", and the word "agreed" or "leaving" follows a password with that mark. */
 #include "keyspace/acl/acl_text.h"
 
 #include "base/text_list.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_file.h"
 #include "keyspace/acl/acl_rule.h"
+#include "keyspace/acl/file_passwords.h"
 #include "resp/reply.h"
 
 #include <string.h>
@@ -22,6 +24,9 @@
 #define FILE_RULE "password-file"
 #define TRACKS_RULE "tracks-files"
 #define CLOSED_RULE "closed"
+#define CHANGES_RULE "changes:"
+#define AGREED_RULE "agreed"
+#define LEAVING_RULE "leaving"
 
 static void put(struct fl__reply *out, const char *text)
 {
@@ -95,6 +100,27 @@ static void put_hashes(struct fl__reply *out, const struct fl__text_list *hashes
         put(out, " ");
 }
 
+static void put_passwords(struct fl__reply *out, const struct fl__text_list *passwords)
+{
+    struct fl__bytes hash;
+    char mark;
+    for (size_t at = 0; fl__text_list_next(passwords, &at, &mark, &hash);) {
+        put(out, "#");
+        fl__reply_raw(out, hash);
+        put(out, " ");
+        if (mark != FL__PASSWORD_IS_ADDED)
+            put(out, mark == FL__PASSWORD_IS_AGREED ? AGREED_RULE " " : LEAVING_RULE " ");
+    }
+}
+
+static void put_changes(struct fl__reply *out, int64_t changes)
+{
+    char number[FL__NUMBER_SIZE];
+    put(out, CHANGES_RULE);
+    fl__reply_raw(out, (struct fl__bytes){number, fl__number_print(changes, number)});
+    put(out, " ");
+}
+
 void fl__user_print(const struct fl__user *user, struct fl__reply *out)
 {
     put(out, user->is_on ? "on " : "off ");
@@ -104,11 +130,13 @@ void fl__user_print(const struct fl__user *user, struct fl__reply *out)
         put(out, FILE_RULE " ");
     if (user->tracks_files)
         put(out, user->is_closed ? TRACKS_RULE " " CLOSED_RULE " " : TRACKS_RULE " ");
+    if (user->password_changes > 0)
+        put_changes(out, user->password_changes);
     put_hashes(out, &user->file_records);
     put_hashes(out, &user->file_holders);
     if (user->sanitizes != FL__SANITIZE_UNSAID)
         put(out, user->sanitizes == FL__SANITIZE_YES ? "sanitize-payload " : "skip-sanitize-payload ");
-    put_hashes(out, &user->passwords);
+    put_passwords(out, &user->passwords);
     print_selector(user->selectors, out);
     for (uint32_t k = 1; k < user->selector_count; k++) {
         put(out, " (");
@@ -169,13 +197,32 @@ static const char *add_beside_files(struct fl__user *user, struct fl__bytes rule
     return fl__user_set(user, (struct fl__bytes){marked, sizeof marked - 1});
 }
 
+/* Reads the words of file_passwords.h. `before` is the rule before this one. False: the rule is none. */
+static bool take_agreement_word(struct fl__user *user, struct fl__bytes rule, struct fl__bytes before)
+{
+    const size_t head_size = sizeof CHANGES_RULE - 1;
+    if (user->tracks_files && rule.size > head_size && memcmp(rule.data, CHANGES_RULE, head_size) == 0)
+        return fl__number_parse((struct fl__bytes){rule.data + head_size, rule.size - head_size},
+                                &user->password_changes);
+    const bool is_agreed = fl__bytes_equal(rule, fl__bytes_of(AGREED_RULE));
+    const bool is_mark = is_agreed || fl__bytes_equal(rule, fl__bytes_of(LEAVING_RULE));
+    if (!is_mark || user->password_changes <= 0 || before.size == 0)
+        return false;
+    char *mark = fl__text_list_find(&user->passwords, (struct fl__bytes){before.data + 1, before.size - 1});
+    if (mark != NULL)
+        *mark = is_agreed ? FL__PASSWORD_IS_AGREED : FL__PASSWORD_IS_LEAVING;
+    return mark != NULL;
+}
+
 static int parse_rules(struct fl__user *user, struct fl__bytes rules)
 {
     struct fl__bytes rule;
     bool has_file_rule = false;
     const char *error = fl__user_set(user, fl__bytes_of("reset"));
     user->sanitizes = FL__SANITIZE_UNSAID;
-    while (error == NULL && take_rule(&rules, &rule)) {
+    for (struct fl__bytes before = {0}; error == NULL && take_rule(&rules, &rule); before = rule) {
+        if (take_agreement_word(user, rule, before))
+            continue;
         if (fl__bytes_equal(rule, fl__bytes_of(FILE_RULE)))
             user->admits_unknown = has_file_rule = true;
         else if (fl__bytes_equal(rule, fl__bytes_of(TRACKS_RULE)))

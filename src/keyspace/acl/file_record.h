@@ -13,10 +13,10 @@
 #define FL__FILE_RECORD_SIZE (FL__SHA256_TEXT_SIZE + sizeof ":revoked:" + FL__NUMBER_SIZE)
 
 enum fl__file_kind {
-    FL__FILE_NEW,     /* "new": a file has got this password, at level 13 or 14. */
+    FL__FILE_NEW,     /* "new": a file has got this password. */
     FL__FILE_OLD,     /* "old": it has left a file. */
     FL__FILE_REVOKED, /* "revoked": no node accepts it until ACL SETUSER adds it again. */
-    FL__FILE_HELD,    /* "held": a member's file has it. */
+    FL__FILE_HELD,    /* "held": a member's file has it, at levels 15 to 18. */
 };
 
 struct fl__file_record {
@@ -39,9 +39,9 @@ bool fl__file_records_find(const struct fl__text_list *records, const char *hash
 bool fl__hashes_contain(const struct fl__text_list *texts, const char *hash); /* In constant time. */
 bool fl__hashes_remove(struct fl__text_list *texts, const char *hash); /* False: no text had the hash. */
 
-static inline bool fl__holders_share_cluster(int64_t a, int64_t b)
+static inline bool fl__file_record_is_in_overlap(const struct fl__file_record *record, int64_t date_s)
 {
-    return a >> 32 == b >> 32;
+    return record->kind != FL__FILE_REVOKED && date_s < record->until_s;
 }
 
 #endif

@@ -26,6 +26,7 @@
 #include "keyspace/store/record_buffer.h"
 #include "keyspace/store/reorder.h"
 #include "keyspace/store/revision.h"
+#include "keyspace/store/rights.h"
 #include "keyspace/store/script_cache.h"
 #include "keyspace/store/snapshot_load.h"
 #include "keyspace/store/snapshot_write.h"
@@ -147,11 +148,14 @@ int fl__store_apply(struct fl__store *store, const struct fl__context *context, 
     if (context->index > store->index)
         store->index = context->index;
     store->level = context->level;
-    if (context->restored_us > store->revisions.restored_us) {
+    const bool is_restored = context->restored_us > store->revisions.restored_us;
+    if (is_restored) {
         fl__revisions_restart(store, context->restored_us);
         fl__recorder_restart(store, context->seed);
         fl__cluster_settings_restart(store);
     }
+    if (context->level >= FL__AGREEMENT_LEVEL && (is_restored || store->users.plain->password_changes == 0))
+        fl__store_begin_passwords(store, is_restored);
     if (store->misordered_count > 0 && context->level >= FL__REORDER_LEVEL)
         fl__reorder_finish(store);
 

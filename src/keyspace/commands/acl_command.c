@@ -7,6 +7,7 @@
 #include "keyspace/acl/acl_file.h"
 #include "keyspace/acl/acl_rule.h"
 #include "keyspace/acl/acl_text.h"
+#include "keyspace/acl/file_passwords.h"
 #include "keyspace/commands/commands.h"
 #include "keyspace/entry/command.h"
 #include "keyspace/entry/command_level.h"
@@ -15,6 +16,7 @@
 #include "keyspace/store/call.h"
 #include "keyspace/store/rights.h"
 #include "keyspace/store/state.h"
+#include "keyspace/store/store.h"
 #include "keyspace/store/work.h"
 #include "resp/limits.h"
 #include "resp/reply.h"
@@ -56,6 +58,27 @@ static bool set_rules(struct fl__call *call, struct fl__user *user)
                                    (int)(rule.size < 256 ? rule.size : 256), rule.data, error);
         return false;
     }
+    return true;
+}
+
+/* The rules of a call for the default user, from FL__AGREEMENT_LEVEL on. False: complained. */
+static bool set_default_rules(struct fl__call *call, struct fl__user *user, const struct fl__user *before)
+{
+    struct fl__store *store = call->store;
+    struct fl__file_rule rule;
+    const bool is_file_rule = call->arg_count == 4 && fl__file_rule_parse(call->args[3], &rule);
+    if (is_file_rule && !fl__user_takes_file_rule(before, &rule)) {
+        fl__reply_error(call->reply, "ERR the passwords have changed meanwhile" FL__UNCHANGED);
+        return false;
+    }
+    if (!fl__user_convert(user, (int64_t)(fl__store_date_us(store) / 1000000)) ||
+        (is_file_rule && !fl__user_apply_file_rule(user, &rule))) {
+        store->broken = true;
+        return false;
+    }
+    if (!is_file_rule && !set_rules(call, user))
+        return false;
+    fl__user_count_change(user, before);
     return true;
 }
 
@@ -132,7 +155,9 @@ void fl__acl_setuser(struct fl__call *call)
         store->broken = true;
         return;
     }
-    bool is_good = set_rules(call, user) && has_room(call, before, user);
+    const bool has_file_rules = before == store->users.plain && store->level >= FL__AGREEMENT_LEVEL;
+    bool is_good = has_file_rules ? set_default_rules(call, user, before) : set_rules(call, user);
+    is_good = is_good && has_room(call, before, user);
     fl__user_finish(user, store->table);
     is_good = is_good && leaves_somebody(call, user);
     if (is_good)
@@ -187,12 +212,13 @@ static void put_selector(struct fl__reply *reply, const struct fl__selector *sel
  * The caller releases out->passwords. False: no memory, which was replied. */
 static bool show_user(struct fl__call *call, const struct fl__user *user, struct fl__user *out)
 {
-    const struct fl__own_file *own = fl__store_own_file(call->store);
+    const struct fl__own_file own = fl__store_own_file(call->store);
     *out = *user;
     out->admits_unknown = out->tracks_files = false;
     out->file_records = out->file_holders = (struct fl__text_list){0};
-    out->needs_no_password |= !own->has_password && fl__user_is_open(user);
-    if (fl__user_list_passwords(user, own, &out->passwords))
+    out->password_changes = 0;
+    out->needs_no_password = !fl__user_asks_for_password(user, &own);
+    if (fl__user_list_passwords(user, &own, &out->passwords))
         return true;
     fl__text_list_release(&out->passwords);
     fl__reply_error(call->reply, "ERR " FL__ACL_NO_MEMORY);

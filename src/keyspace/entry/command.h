@@ -58,7 +58,8 @@ enum fl__command_mark {
     FL__RUNS_LUA = 1 << 19,        /* Compiles or runs a script. */
     FL__MAY_REQUEUE = 1 << 20,     /* A blocking pop: elements whose client has gone are put back. */
     FL__FOR_OPERATORS = 1 << 21,   /* A draining node keeps the client that sent it last. */
-    FL__FOR_SENTINEL = 1 << 22     /* A node that cannot answer it closes the connection. */
+    FL__FOR_SENTINEL = 1 << 22,    /* A node that cannot answer it closes the connection. */
+    FL__FOR_RESCUE = 1 << 23       /* Administrative, but also runs on a node without a quorum. */
 };
 
 /* Categories of access control, in the order in which COMMAND INFO shows them. */

@@ -247,6 +247,24 @@ bool fl__cluster_settings_are_set_by(const struct fl__call *call)
            store->reader.kind == FL__PAYLOAD_COMMAND && call->command->sets_config;
 }
 
+bool fl__cluster_settings_has_value(enum fl__cluster_setting setting, uint32_t value)
+{
+    return value >= rows[setting].min && value <= rows[setting].max;
+}
+
+/* How the store remembers an option, from FL__OPTIONS_LEVEL on. */
+static uint32_t encode_option(enum fl__cluster_setting setting, uint32_t value)
+{
+    return value == 0 ? rows[setting].max + OPTION_WAS_DEFAULT : value;
+}
+
+bool fl__cluster_settings_knows_option(const struct fl__cluster_values *values,
+                                       enum fl__cluster_setting setting, uint32_t value)
+{
+    const uint32_t last = setting == FL__MAXMEMORY_POLICY ? values->policy_option : values->spared_option;
+    return last == encode_option(setting, value);
+}
+
 /* Whether an option with this value takes effect. Updates *last, which remembers the last option.
  *
  * From FL__OPTIONS_LEVEL on, a *last of 0 may be left from a lower level, and says neither that the default
@@ -257,7 +275,7 @@ static bool take_option(const struct fl__store *store, enum fl__cluster_setting 
 {
     const uint32_t before = *last;
     const bool is_default = value == 0 && store->level >= FL__OPTIONS_LEVEL;
-    *last = is_default ? rows[setting].max + OPTION_WAS_DEFAULT : value;
+    *last = store->level >= FL__OPTIONS_LEVEL ? encode_option(setting, value) : value;
     return *last != before && !(is_default && before == 0 && setting == FL__MAXMEMORY_DATABASES);
 }
 

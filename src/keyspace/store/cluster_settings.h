@@ -27,7 +27,7 @@ enum fl__cluster_setting {
     FL__MAXMEMORY_POLICY,
     FL__MAXMEMORY_DATABASES,
     FL__NOTIFY_KEYSPACE_EVENTS,
-    /* These have no name. They hold the value that a node's option last gave to a setting. An option takes
+    /* These have no name. They hold the value that the nodes' options last gave to a setting. An option takes
      * effect only if it differs from that, so a restart does not undo CONFIG SET. cluster_settings.c says
      * how they tell a default value from an option that was never given. */
     FL__POLICY_OPTION,
@@ -102,6 +102,11 @@ uint32_t fl__cluster_settings_level(enum fl__cluster_setting setting); /* From w
 const char *fl__cluster_settings_check(enum fl__cluster_setting setting, struct fl__bytes value);
 uint32_t fl__cluster_settings_parse(enum fl__cluster_setting setting,
                                     struct fl__bytes value); /* A valid one. */
+bool fl__cluster_settings_has_value(enum fl__cluster_setting setting, uint32_t value);
+/* Whether the last option that the cluster has taken for maxmemory-policy or maxmemory-databases had this
+ * value. */
+bool fl__cluster_settings_knows_option(const struct fl__cluster_values *values,
+                                       enum fl__cluster_setting setting, uint32_t value);
 
 /* Whether the call is the CONFIG SET of an entry that may change settings. */
 bool fl__cluster_settings_are_set_by(const struct fl__call *call);

@@ -5,12 +5,14 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_file.h"
 #include "keyspace/acl/acl_rule.h"
+#include "keyspace/acl/file_passwords.h"
 #include "keyspace/entry/command.h"
 #include "keyspace/entry/command_level.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/cost.h"
 #include "keyspace/store/state.h"
+#include "keyspace/store/store.h"
 #include "keyspace/store/work.h"
 #include "resp/reply.h"
 
@@ -32,15 +34,36 @@ bool fl__store_copy_users(struct fl__store *store, const struct fl__users *from)
     return true;
 }
 
-void fl__store_set_own_file(struct fl__store *store, const struct fl__own_file *own)
+void fl__store_set_own_file(struct fl__store *store, struct fl__own_file (*find)(const void *node),
+                            const void *node)
 {
-    store->own_file = own;
+    store->own_file.find = find;
+    store->own_file.node = node;
 }
 
-const struct fl__own_file *fl__store_own_file(const struct fl__store *store)
+struct fl__own_file fl__store_own_file(const struct fl__store *store)
 {
-    static const struct fl__own_file none;
-    return store->own_file != NULL ? store->own_file : &none;
+    return store->own_file.find != NULL ? store->own_file.find(store->own_file.node)
+                                        : (struct fl__own_file){0};
+}
+
+void fl__store_begin_passwords(struct fl__store *store, bool is_restored)
+{
+    const struct fl__user *before = store->users.plain;
+    const bool has_passwords_to_end = is_restored && before->passwords.count > 0;
+    if (!fl__user_needs_conversion(before) && !has_passwords_to_end)
+        return;
+    struct fl__user *user = fl__user_copy(before);
+    bool is_done = user != NULL && fl__user_convert(user, (int64_t)(fl__store_date_us(store) / 1000000)) &&
+                   (!is_restored || fl__user_end_file_passwords(user));
+    if (is_done) {
+        fl__user_count_change(user, before);
+        is_done = fl__users_put(&store->users, user);
+    }
+    if (!is_done) {
+        fl__user_destroy(user);
+        store->broken = true;
+    }
 }
 
 /* ------------------------------------------------------------------------------------------------- rights */

@@ -9,9 +9,9 @@
 
 #include "base/number.h"
 #include "keyspace/acl/acl_check.h"
+#include "keyspace/acl/acl_file.h"
 
 struct fl__call;
-struct fl__own_file;
 struct fl__store;
 struct fl__users;
 
@@ -19,9 +19,13 @@ struct fl__users;
 const struct fl__users *fl__store_users(const struct fl__store *store);
 /* Replaces the store's users by a copy of these. False: no memory; nothing changed. */
 FL_MUST_USE bool fl__store_copy_users(struct fl__store *store, const struct fl__users *from);
-/* Lends the store this node's password file, so that ACL LIST shows the passwords that the node accepts. */
-void fl__store_set_own_file(struct fl__store *store, const struct fl__own_file *own);
-const struct fl__own_file *fl__store_own_file(const struct fl__store *store); /* Zeroed if none was lent. */
+/* Says how to find this node's password file, so that ACL LIST shows the passwords that the node accepts. */
+void fl__store_set_own_file(struct fl__store *store, struct fl__own_file (*find)(const void *node),
+                            const void *node);
+struct fl__own_file fl__store_own_file(const struct fl__store *store); /* Zeroed if the store was not told. */
+/* Before an entry from FL__AGREEMENT_LEVEL on: converts the default user's passwords if they need that. In the
+ * first entry after a restore or a recovery, ends those of the files. See acl/file_passwords.h. */
+void fl__store_begin_passwords(struct fl__store *store, bool is_restored);
 
 /* Whether the sender of the open entry may make a call. False: `reply` has the error. */
 FL_MUST_USE bool fl__acl_allows(struct fl__store *store, const struct fl__command *command,

@@ -130,11 +130,14 @@ struct fl__store {
     struct fl__feeds feeds;
     struct fl__feed_changes changes; /* For the feeds; empty between entries. */
     struct fl__users users;
-    const struct fl__own_file *own_file; /* Not of the state: see fl__store_set_own_file(). */
-    uint32_t level;                      /* Of the entry that runs. */
-    bool is_once;                        /* What runs is done once. */
-    bool script_has_run;                 /* Since once.c cleared this. */
-    bool used_pattern;                   /* Likewise: SORT has looked for keys by BY or GET. */
+    struct { /* Not of the state: see fl__store_set_own_file(). */
+        struct fl__own_file (*find)(const void *node);
+        const void *node;
+    } own_file;
+    uint32_t level;      /* Of the entry that runs. */
+    bool is_once;        /* What runs is done once. */
+    bool script_has_run; /* Since once.c cleared this. */
+    bool used_pattern;   /* Likewise: SORT has looked for keys by BY or GET. */
     struct fl__scripts scripts;
     struct fl__libraries *libraries; /* Of Lua functions; NULL: there are none. */
     struct fl__sandbox *sandbox;     /* NULL: no script was run yet. */

@@ -30,9 +30,8 @@ static const struct fl__user *find_sender(const struct fl__users *users, const s
     return NULL;
 }
 
-const char *fl__own_setuser_propose(struct fl_server *server, const char *origin,
-                                    const struct fl__bytes *args, uint32_t arg_count,
-                                    fl__audit_listener *listener)
+const char *fl__own_setuser_propose(struct fl_server *server, const struct fl__audit_origin *origin,
+                                    const struct fl__bytes *args, uint32_t arg_count)
 {
     const struct fl__user *user = find_sender(server->users, args, arg_count);
     if (user == NULL)
@@ -49,7 +48,7 @@ const char *fl__own_setuser_propose(struct fl_server *server, const char *origin
     p->kind = FL__PENDING_WRITE;
     p->protocol = 2;
     if (fl__pending_reserve(p, head_size + fl__payload_command_size(args, arg_count)))
-        p->audit = fl__audit_begin_own(server, origin, args, arg_count, listener);
+        p->audit = fl__audit_begin_own(server, origin, args, arg_count);
     if (p->audit == NULL) {
         fl__pending_recycle(p);
         return FL__ACL_NO_MEMORY;

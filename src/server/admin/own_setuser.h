@@ -7,10 +7,9 @@
 
 #include "server/connection/audit.h"
 
-/* `args` is the whole call, with its rules as the log has them. `origin` names the cause in the audit log.
- * NULL: the listener gets the outcome, possibly before this returns. Else why nothing was proposed. */
-const char *fl__own_setuser_propose(struct fl_server *server, const char *origin,
-                                    const struct fl__bytes *args, uint32_t arg_count,
-                                    fl__audit_listener *listener);
+/* `args` is the whole call, with its rules as the log has them. NULL: the origin's
+ * listener gets the outcome, possibly before this returns. Else why nothing was proposed. */
+const char *fl__own_setuser_propose(struct fl_server *server, const struct fl__audit_origin *origin,
+                                    const struct fl__bytes *args, uint32_t arg_count);
 
 #endif

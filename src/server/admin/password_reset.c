@@ -72,6 +72,8 @@ static void on_outcome(struct fl_server *server, enum fl__audit_outcome outcome,
 
 static void propose(struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count)
 {
+    static const struct fl__audit_origin origin = {
+        .name = "fairlead reset-password", .is_warning = true, .listener = on_outcome};
     struct fl__bytes words[WORDS_MAX + 2] = {args[0], args[1], args[2]};
     struct fl__text_list rules;
     const char *why = FL__ACL_NO_MEMORY;
@@ -81,7 +83,7 @@ static void propose(struct fl_server *server, const struct fl__bytes *args, uint
     if (fl__login_prepare_rules(server, args, arg_count, &rules, NULL)) {
         for (size_t at = 0; fl__text_list_next(&rules, &at, &mark, &words[count]);)
             count++;
-        why = fl__own_setuser_propose(server, "fairlead reset-password", words, count, on_outcome);
+        why = fl__own_setuser_propose(server, &origin, words, count);
         fl__text_list_release(&rules);
     }
     if (why != NULL)

@@ -1,289 +1,244 @@
-/* password_rotation.c - keeps the log in step with the password files: see password_rotation.h. */
+/* password_rotation.c - proposes and ends the passwords of the members' files: see password_rotation.h. */
 #include "server/admin/password_rotation.h"
 
 #include "keyspace/acl/acl.h"
-#include "keyspace/acl/acl_file.h"
-#include "keyspace/entry/levels.h"
+#include "keyspace/acl/file_passwords.h"
 #include "server/admin/own_setuser.h"
 #include "server/connection/file_login.h"
 #include "server/connection/login.h"
-#include "server/discovery/places.h"
 #include "server/state/server.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define WRITING_US 60000000u /* So long a file may take to get the rest of its password. */
-#define RETRY_US 200000u     /* After a failed proposal; it doubles up to the next. */
+#define RETRY_US 100000u     /* After a failed proposal; it doubles up to the next. */
 #define RETRY_MAX_US 10000000u
-#define RULES_MAX 4
+#define GAP_MAX_US 1000000u /* After a longer gap between two rounds, the node has not watched the members. */
+#define OVERLAPS_MAX 16     /* Further leaving passwords wait until the first ones have ended. */
 
-/* An ACL SETUSER default. */
-struct update {
-    char rules[RULES_MAX][1 + FL__FILE_RECORD_SIZE];
-    struct fl__bytes args[3 + RULES_MAX];
-    uint32_t rule_count;
+struct overlap {
+    char hash[FL__SHA256_TEXT_SIZE];
+    fl_time_us unused_us; /* For so long this node was ready, and saw no data node with the password. */
 };
 
-/* Without an overlap, no difference between clocks may make one. */
-static int64_t overlap_end_s(const struct fl_server *server, int64_t start_s)
+struct fl__password_rotation {
+    struct overlap overlaps[OVERLAPS_MAX]; /* Of the leaving passwords, in the order of the user's list. */
+    uint32_t overlap_count;
+    int64_t changes_seen; /* The user's `password_changes` in the last round. */
+    fl_time_us looked_at; /* The time of the last round; 0: the node was not ready in it. */
+
+    size_t password_size;  /* Of the password in this node's file. */
+    fl_time_us changed_at; /* When that file last changed; 0: never. */
+    /* Before that change, the node had read a half-written file, whose password has this hash. */
+    bool has_fragment;
+    char fragment[FL__SHA256_TEXT_SIZE];
+
+    bool is_proposed;
+    fl_time_us retry_at, retry_us;
+    bool has_told_of_revocation;
+};
+
+struct fl__password_rotation *fl__password_rotation_create(const char *password)
 {
-    const fl_time_us overlap_us = server->options.password_overlap_us;
-    return overlap_us > 0 ? start_s + (int64_t)((overlap_us + 999999) / 1000000) : 0;
+    struct fl__password_rotation *rotation = calloc(1, sizeof *rotation);
+    if (rotation != NULL && password != NULL)
+        rotation->password_size = strlen(password);
+    return rotation;
 }
 
-static void add_rule(struct update *update, char sign, struct fl__file_record record)
-{
-    char *rule = update->rules[update->rule_count];
-    rule[0] = sign;
-    update->args[3 + update->rule_count++] =
-        (struct fl__bytes){rule, 1 + fl__file_record_print(&record, rule + 1).size};
-}
+/* ----------------------------------------------------------------------------------------------- overlaps */
 
-/* Whether this node removes the records of other members. That is the leader's task, but a witness knows no
- * users. While a witness leads, each data node does it, or an old password would stay valid all that time. If
- * two data nodes reach only the witness, one may remove the record of the other, which then adds it again. */
-static bool tends_other_records(const struct fl_node_status *status)
+/* A witness has no clients, so its file keeps no password valid. */
+static bool is_on_data_node(const struct fl_server *server, const struct fl_node_status *status,
+                            const char *hash)
 {
-    return status->role == FL_LEADER || fl__places_is_led_by_witness(status);
-}
-
-/* Whether this node removes a holder. A member that is down keeps a password that is being rolled out. */
-static bool is_outdated(const struct fl_server *server, const struct fl_node_status *status,
-                        const struct fl__file_record *own, const struct fl__file_record *held)
-{
-    const bool differs = !fl__sha256_text_equal(held->hash, own->hash);
-    if (held->holder == own->holder)
-        return differs;
-    if (!tends_other_records(status))
-        return false;
+    struct fl__local_values values;
     for (const struct fl_node_peer *peer = status->peers; peer < status->peers + status->peer_count; peer++) {
-        if (fl__file_login_holder(status, peer->member.id) == held->holder)
-            return differs && (!peer->up || peer->is_silent) &&
-                   !fl__user_has_added(server->users->plain, held->hash);
+        if (!peer->member.is_witness && fl__local_values_of(server, peer->member.id, &values) &&
+            values.has_password && fl__sha256_text_equal(values.password, hash))
+            return true;
     }
-    return true;
+    return false;
 }
 
-static void add_removal(const struct fl_server *server, const struct fl__own_file *own, struct update *update,
-                        struct fl__file_record held)
+/* NULL: the password was not leaving in the last round. */
+static const struct overlap *find_overlap(const struct fl__password_rotation *rotation, const char *hash)
 {
-    struct fl__file_record old = held;
-    old.kind = FL__FILE_OLD;
-    old.until_s =
-        fl__holders_share_cluster(held.holder, own->held.holder) ? overlap_end_s(server, own->now_s) : 0;
-    if (held.holder == own->held.holder && fl__sha256_text_equal(held.hash, own->previous.hash))
-        old = own->previous;
-    if (!fl__sha256_text_equal(held.hash, own->held.hash))
-        add_rule(update, '#', old);
-    add_rule(update, '!', held);
+    for (uint32_t k = 0; k < rotation->overlap_count; k++) {
+        if (fl__sha256_text_equal(rotation->overlaps[k].hash, hash))
+            return &rotation->overlaps[k];
+    }
+    return NULL;
 }
 
-static bool is_of_member(const struct fl_node_status *status, const struct fl__file_record *held)
+/* Only the time counts in which this node was ready. So a node that was cut off ends no password on its
+ * return, and an election does not start an overlap anew. */
+static void count_overlaps(struct fl_server *server, const struct fl_node_status *status)
+{
+    struct fl__password_rotation *rotation = server->rotation;
+    const struct fl__user *user = server->users->plain;
+    const fl_time_us gap_us = server->now - rotation->looked_at;
+    const fl_time_us watched_us = rotation->looked_at != 0 && gap_us <= GAP_MAX_US ? gap_us : 0;
+    /* In two changes, a leaving password may have been agreed and replaced again. */
+    if (user->password_changes - rotation->changes_seen > 1)
+        rotation->overlap_count = 0;
+    struct overlap overlaps[OVERLAPS_MAX];
+    uint32_t count = 0;
+    struct fl__bytes hash;
+    char mark;
+    for (size_t at = 0; count < OVERLAPS_MAX && fl__text_list_next(&user->passwords, &at, &mark, &hash);) {
+        if (mark != FL__PASSWORD_IS_LEAVING || is_on_data_node(server, status, hash.data))
+            continue;
+        const struct overlap *before = find_overlap(rotation, hash.data);
+        memcpy(overlaps[count].hash, hash.data, sizeof overlaps[count].hash);
+        overlaps[count++].unused_us = before != NULL ? before->unused_us + watched_us : 0;
+    }
+    memcpy(rotation->overlaps, overlaps, count * sizeof *overlaps);
+    rotation->overlap_count = count;
+    rotation->changes_seen = user->password_changes;
+    rotation->looked_at = server->now;
+}
+
+/* The first part of a password is easy to guess, so it gets no overlap once the whole password is agreed. */
+static bool is_completed_fragment(const struct fl_server *server)
+{
+    const struct fl__user *user = server->users->plain;
+    return server->rotation->has_fragment &&
+           fl__user_standing(user, server->rotation->fragment) == FL__PASSWORD_IS_LEAVING &&
+           fl__user_standing(user, server->settings.local.password) == FL__PASSWORD_IS_AGREED;
+}
+
+/* The hash of a leaving password whose time is over; NULL: there is none. */
+static const char *find_overdue(const struct fl_server *server)
+{
+    const struct fl__password_rotation *rotation = server->rotation;
+    if (is_completed_fragment(server))
+        return rotation->fragment;
+    for (uint32_t k = 0; k < rotation->overlap_count; k++) {
+        if (rotation->overlaps[k].unused_us >= server->options.password_overlap_us)
+            return rotation->overlaps[k].hash;
+    }
+    return NULL;
+}
+
+static bool is_voter(const struct fl_node_status *status)
 {
     for (uint32_t k = 0; k < status->peer_count; k++) {
-        if (fl__file_login_holder(status, status->peers[k].member.id) == held->holder)
-            return true;
+        if (status->peers[k].self)
+            return status->peers[k].voter;
     }
     return false;
 }
 
-/* Whether clients can log in without this record. */
-static bool is_dispensable(const struct fl__user *user, const struct fl_node_status *status,
-                           const struct fl__file_record *held)
-{
-    struct fl__file_record other;
-    for (size_t at = 0; fl__file_records_next(&user->file_holders, &at, &other);) {
-        if (other.holder != held->holder && is_of_member(status, &other))
-            return true;
-    }
-    return fl__user_is_open(user) || user->passwords.count > 0;
-}
+/* ------------------------------------------------------------------------------------------------ entries */
 
-/* A node without a valid password removes its own record, and as the leader those of former members. An added
- * password stays, because no file has replaced it. Only the holder 0 can remove the last record. */
-static bool find_leftover(const struct fl_server *server, const struct fl_node_status *status,
-                          struct update *out)
+/* The next rule that the log lacks. False: it lacks none. */
+static bool find_rule(const struct fl_server *server, const struct fl_node_status *status,
+                      struct fl__file_rule *out)
 {
-    const struct fl__user *user = server->users->plain;
-    const struct fl__own_file *own = &server->logins->rotation.own;
-    const int64_t self = fl__file_login_holder(status, status->id);
-    struct fl__file_record held;
-    for (size_t at = 0; fl__file_records_next(&user->file_holders, &at, &held);) {
-        const bool is_former = fl__holders_share_cluster(held.holder, self) && !is_of_member(status, &held);
-        if (!(held.holder == self || (is_former && tends_other_records(status))) ||
-            !is_dispensable(user, status, &held))
-            continue;
-        struct fl__file_record old = held;
-        old.kind = FL__FILE_OLD;
-        old.until_s = overlap_end_s(server, own->now_s);
-        if (!fl__user_has_added(user, held.hash))
-            add_rule(out, '#', fl__sha256_text_equal(held.hash, own->previous.hash) ? own->previous : old);
-        held.holder = user->file_holders.count > 1 ? held.holder : 0;
-        add_rule(out, '!', held);
+    if (fl__file_login_find_agreement(server, status, out))
         return true;
-    }
-    return false;
-}
-
-/* A file with a revoked password counts as unchanged, so the node acts on the password of its record. */
-static struct fl__own_file find_valid_file(const struct fl_server *server)
-{
-    const struct fl__user *user = server->users->plain;
-    const struct fl__own_file *own = &server->logins->rotation.own;
-    struct fl__own_file logged = {.now_s = own->now_s};
-    if (!own->has_password || fl__user_admits(user, own->held.hash))
-        return *own;
-    for (size_t at = 0;
-         !logged.has_password && fl__file_records_next(&user->file_holders, &at, &logged.held);)
-        logged.has_password =
-            logged.held.holder == own->held.holder && fl__user_admits(user, logged.held.hash);
-    return logged;
-}
-
-/* Writes the next entry that the log lacks. False: it lacks none. */
-static bool find_update(const struct fl_server *server, const struct fl_node_status *status,
-                        struct update *out)
-{
-    const struct fl__password_rotation *rotation = &server->logins->rotation;
-    const struct fl__own_file valid = find_valid_file(server), *own = &valid;
-    const bool has_changed = rotation->changes != rotation->changes_logged && own->previous.hash[0] != '\0';
-    struct fl__file_record record = own->held;
-    bool is_logged = status->level < FL__FILE_HOLDERS_LEVEL;
-    *out = (struct update){
-        .args = {fl__bytes_of("ACL"), fl__bytes_of("SETUSER"), fl__bytes_of(FL__ACL_DEFAULT)}};
-    if (!own->has_password)
-        return status->level >= FL__FILE_HOLDERS_LEVEL && find_leftover(server, status, out);
-    if (status->level < FL__FILE_HOLDERS_LEVEL) {
-        record.kind = FL__FILE_NEW;
-        record.until_s = overlap_end_s(server, own->now_s);
-    }
-    add_rule(out, '#', record);
-    if (has_changed)
-        add_rule(out, '#', own->previous);
-    for (size_t at = 0; status->level >= FL__FILE_HOLDERS_LEVEL &&
-                        fl__file_records_next(&server->users->plain->file_holders, &at, &record);) {
-        if (is_outdated(server, status, &own->held, &record)) {
-            add_removal(server, own, out, record);
-            return true;
-        }
-        is_logged |= record.holder == own->held.holder;
-    }
-    return has_changed || !is_logged;
+    /* A learner's file and options, such as a short overlap, must not change the cluster. */
+    const char *overdue = is_voter(status) ? find_overdue(server) : NULL;
+    if (overdue == NULL)
+        return false;
+    *out = (struct fl__file_rule){.standing = FL__PASSWORD_IS_LEAVING,
+                                  .number = server->users->plain->password_changes};
+    memcpy(out->hash, overdue, sizeof out->hash);
+    return fl__user_takes_file_rule(server->users->plain, out);
 }
 
 static void on_outcome(struct fl_server *server, enum fl__audit_outcome outcome, const char *why)
 {
-    struct fl__password_rotation *rotation = &server->logins->rotation;
+    struct fl__password_rotation *rotation = server->rotation;
     (void)why;
     rotation->is_proposed = false;
-    rotation->retry_us =
-        rotation->retry_us < RETRY_MAX_US / 2 ? 2 * rotation->retry_us + RETRY_US : RETRY_MAX_US;
-    if (outcome == FL__AUDIT_DONE) {
-        rotation->changes_logged = rotation->changes_proposed;
-        rotation->retry_us = 0;
-    }
+    rotation->retry_us = outcome == FL__AUDIT_DONE ? 0 : 2 * rotation->retry_us + RETRY_US;
+    if (rotation->retry_us > RETRY_MAX_US)
+        rotation->retry_us = RETRY_MAX_US;
     rotation->retry_at = server->now + rotation->retry_us;
 }
 
-static bool is_ready(const struct fl_server *server, struct fl_node_status *status)
+static void propose(struct fl_server *server, const struct fl__file_rule *rule)
 {
-    const bool has_work =
-        fl__file_login_own(server)->has_password || server->users->plain->file_holders.count > 0;
-    if (!has_work || server->node == NULL || server->stopping || fl__server_obstacle(server) != FL_OK ||
-        fl__users_are_changing(server))
-        return false;
-    fl_node_status(server->node, status);
-    return status->has_leader && status->ready && !status->is_leaving;
-}
-
-void fl__password_rotation_round(struct fl_server *server)
-{
-    struct fl__password_rotation *rotation = &server->logins->rotation;
-    struct fl_node_status status;
-    struct update update;
-    if (!is_ready(server, &status))
-        return;
-    const struct fl__user *user = server->users->plain;
-    const bool is_refused = rotation->own.has_password && !fl__user_admits(user, rotation->own.held.hash);
-    if (is_refused && !rotation->is_refused)
-        fl__server_log(server, FL_LOG_WARN,
-                       "ignores its password file, because of a revocation by ACL SETUSER or reset-password; "
-                       "`fairlead doctor` has the remedy");
-    if (is_refused && user->tracks_files) /* The file has replaced nothing, so no overlap has begun. */
-        rotation->own.previous = (struct fl__file_record){0};
-    rotation->is_refused = is_refused;
-    rotation->was_ready = true;
-    if (rotation->is_proposed || server->now < rotation->retry_at || status.level < FL__FILE_RULES_LEVEL ||
-        !find_update(server, &status, &update))
-        return;
-    rotation->is_proposed = true;
-    rotation->changes_proposed = rotation->changes;
-    const char *why =
-        fl__own_setuser_propose(server, "the password file", update.args, 3 + update.rule_count, on_outcome);
+    char text[FL__FILE_RULE_SIZE];
+    const struct fl__bytes args[] = {fl__bytes_of("ACL"), fl__bytes_of("SETUSER"),
+                                     fl__bytes_of(FL__ACL_DEFAULT), fl__file_rule_print(rule, text)};
+    const struct fl__audit_origin origin = {
+        .name = "the password file",
+        .is_warning =
+            rule->standing == FL__PASSWORD_IS_AGREED && fl__user_agreed(server->users->plain) != NULL,
+        .is_silent_if_refused = true, /* All data nodes propose the rule, and only the first one counts. */
+        .listener = on_outcome};
+    server->rotation->is_proposed = true;
+    const char *why = fl__own_setuser_propose(server, &origin, args, sizeof args / sizeof *args);
     if (why != NULL)
         on_outcome(server, FL__AUDIT_REFUSED, why);
 }
 
-/* Whether the server has read the file while it was being written, and so has the first part of `password`.
- * Such a part is easy to guess. */
-static bool has_fragment(const struct fl_server *server, const char *password)
+static void tell_of_revocation(struct fl_server *server)
 {
-    return server->logins->rotation.changed_at != 0 &&
-           server->now - server->logins->rotation.changed_at < WRITING_US &&
-           server->settings.password_size < strlen(password) &&
-           memcmp(password, server->settings.password, server->settings.password_size) == 0;
+    const struct fl__local_values *own = &server->settings.local;
+    const bool is_revoked = own->has_password && !fl__user_admits(server->users->plain, own->password);
+    if (is_revoked && !server->rotation->has_told_of_revocation)
+        fl__server_log(server, FL_LOG_WARN,
+                       "ignores its password file, because of a revocation by ACL SETUSER or reset-password; "
+                       "`fairlead doctor` has the remedy");
+    server->rotation->has_told_of_revocation = is_revoked;
+}
+
+void fl__password_rotation_round(struct fl_server *server)
+{
+    struct fl__password_rotation *rotation = server->rotation;
+    struct fl_node_status status;
+    struct fl__file_rule rule;
+    if (fl__users_are_changing(server) || !fl__local_values_may_propose(server, &status)) {
+        rotation->looked_at = 0;
+        return;
+    }
+    tell_of_revocation(server);
+    count_overlaps(server, &status);
+    if (!find_rule(server, &status, &rule))
+        rotation->retry_us = rotation->retry_at = 0;
+    else if (!rotation->is_proposed && server->now >= rotation->retry_at)
+        propose(server, &rule);
+}
+
+/* --------------------------------------------------------------------------------------- this node's file */
+
+/* Whether the server has read the file while it was being written, and so has the first part of `password`. */
+static bool has_first_part(const struct fl_server *server, struct fl__bytes password)
+{
+    const struct fl__password_rotation *rotation = server->rotation;
+    char hash[FL__SHA256_TEXT_SIZE];
+    const bool is_recent = rotation->changed_at != 0 && server->now - rotation->changed_at < WRITING_US;
+    if (!is_recent || rotation->password_size >= password.size)
+        return false;
+    fl__sha256_text((struct fl__bytes){password.data, rotation->password_size}, hash);
+    return fl__sha256_text_equal(hash, server->settings.local.password);
 }
 
 int fl_server_change_password(struct fl_server *server, const char *password, bool was_unfinished)
 {
-    struct fl__password_rotation *rotation = &server->logins->rotation;
-    const size_t size = strlen(password);
-    if (size == 0 || size > FL__PASSWORD_SIZE_MAX)
-        return FL_EINVAL;
-    /* A file that was only touched, or read again, must not undo CONFIG SET requirepass. */
+    struct fl__password_rotation *rotation = server->rotation;
+    struct fl__local_values *own = &server->settings.local;
+    const struct fl__bytes text = fl__bytes_of(password);
     char hash[FL__SHA256_TEXT_SIZE];
-    fl__sha256_text(fl__bytes_of(password), hash);
-    if (fl__sha256_text_equal(hash, rotation->own.file_hash))
-        return FL_OK;
-    memcpy(rotation->own.file_hash, hash, sizeof hash);
-    rotation->own.is_overridden = false;
-    if (fl__sha256_text_equal(hash, rotation->own.held.hash))
+    if (text.size == 0 || text.size > FL__PASSWORD_SIZE_MAX)
+        return FL_EINVAL;
+    fl__sha256_text(text, hash);
+    if (fl__sha256_text_equal(hash, own->password))
         return FL_OK;
     server->now = server->io->vtable->now(server->io);
-    const bool is_fragment = was_unfinished && has_fragment(server, password);
-    fl__login_set_password(server, fl__bytes_of(password));
-    rotation->own.previous.kind = is_fragment ? FL__FILE_REVOKED : FL__FILE_OLD;
-    rotation->own.previous.until_s = overlap_end_s(server, fl__file_login_own(server)->now_s);
-    if (!rotation->was_ready)
-        rotation->own.previous = (struct fl__file_record){0};
-    rotation->changed_at = rotation->retry_at = server->now;
-    rotation->changes++;
+    rotation->has_fragment = was_unfinished && has_first_part(server, text);
+    memcpy(rotation->fragment, own->password, sizeof rotation->fragment);
+    rotation->password_size = text.size;
+    rotation->changed_at = server->now;
+    own->has_password = true;
+    memcpy(own->password, hash, sizeof hash);
+    fl__local_values_publish(server);
     fl__server_log(server, FL_LOG_INFO, "the password file has changed");
     fl__password_rotation_round(server);
     return FL_OK;
-}
-
-void fl_server_recall_password(struct fl_server *server, const char hash[FL_PASSWORD_HASH_SIZE],
-                               int64_t used_s)
-{
-    struct fl__password_rotation *rotation = &server->logins->rotation;
-    const struct fl__own_file *own = fl__file_login_own(server);
-    if (!own->has_password || !fl__sha256_is_text((struct fl__bytes){hash, FL_PASSWORD_HASH_SIZE}) ||
-        fl__sha256_text_equal(own->held.hash, hash))
-        return;
-    rotation->own.previous = (struct fl__file_record){
-        .kind = FL__FILE_OLD, .until_s = overlap_end_s(server, used_s < own->now_s ? used_s : own->now_s)};
-    memcpy(rotation->own.previous.hash, hash, FL_PASSWORD_HASH_SIZE);
-    rotation->changes++;
-    fl__server_log(server, FL_LOG_INFO, "the password file has changed since this node last ran");
-}
-
-bool fl_server_settled_password(const struct fl_server *server, char out[FL_PASSWORD_HASH_SIZE])
-{
-    const struct fl__password_rotation *rotation = &server->logins->rotation;
-    struct fl_node_status status;
-    struct update update;
-    memcpy(out, rotation->own.held.hash, FL_PASSWORD_HASH_SIZE);
-    return rotation->own.has_password && is_ready(server, &status) && !rotation->is_proposed &&
-           !find_update(server, &status, &update);
 }

@@ -4,8 +4,8 @@
  * The file is read; a line that names a changed setting gets another value, one for each of the others is
  * added at the end, and everything else stays, to the byte: comments, quotes, the ends of lines. The result
  * is written beside it, synced, and takes its place by a rename that is synced as well: there is the old file
- * or the new one at any time. Names that `serve` has no option for stand as "redis.NAME". The password stays
- * where it belongs, in the password file; if it was changed, the log says that it is not saved.
+ * or the new one at any time. Names that `serve` has no option for stand as "redis.NAME". The password is no
+ * setting of the node, so its line stays as it is.
  *
  * Some files cannot be replaced: one that is mounted by itself, or in a directory that this node may not
  * write to, as under the systemd unit. They are overwritten. First they grow, by empty lines, so that a full
@@ -170,11 +170,6 @@ static uint32_t setting_of(struct fl__bytes name)
 
 /* ------------------------------------------------------------------------------------------- the new text */
 
-static bool is_saved(const struct fl_server *server, uint32_t setting)
-{
-    return server->config->is_set[setting] && strcmp(fl__setting_name(setting), "requirepass") != 0;
-}
-
 static void put_text(struct fl__reply *out, const char *text)
 {
     fl__reply_raw(out, fl__bytes_of(text));
@@ -220,7 +215,7 @@ static bool put_line(const struct fl_server *server, const struct line *line, bo
 {
     uint32_t setting = setting_of(line->name);
     const char first = line->value.size > 0 ? line->value.data[0] : '\0';
-    bool is_changed = setting < fl__setting_count() && is_saved(server, setting), fits = true;
+    bool is_changed = setting < fl__setting_count() && server->config->is_set[setting], fits = true;
     if (is_changed && written[setting])
         return true;
     if (is_changed) {
@@ -266,7 +261,7 @@ static bool write_text(const struct fl_server *server, struct fl__bytes old, str
     uint32_t listed[FL__SETTINGS_MAX];
     fl__setting_order(listed);
     for (uint32_t k = 0; k < fl__setting_count(); k++) {
-        if (written[listed[k]] || !is_saved(server, listed[k]))
+        if (written[listed[k]] || !server->config->is_set[listed[k]])
             continue;
         fits &= put_setting(server, listed[k], '\0', out);
         fl__reply_raw(out, end);
@@ -383,10 +378,6 @@ static void finish(struct fl__rewrite *rewrite)
     p->with_node = false;
     if (result == FL_OK) {
         fl__reply_ok(fl__pending_reply(p));
-        if (server->config->is_set[fl__setting_find(fl__bytes_of("requirepass"))])
-            fl__server_log(server, FL_LOG_WARN,
-                           "CONFIG REWRITE does not save the password: put it into the password file, or the "
-                           "old one applies again after a restart");
     } else {
         char why[160];
         explain(rewrite, why, sizeof why);

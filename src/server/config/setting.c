@@ -7,13 +7,15 @@
  *
  * A setting of the cluster is set by an entry of the log. If the same call names settings of the node, these
  * change when the entry is applied, so the call is all or nothing. CONFIG GET tells the value that this node
- * has applied. Some values reach the cluster after the reply: see shared_settings.h. */
+ * has applied. Some values reach the cluster after the reply: see shared_settings.h.
+ *
+ * requirepass is no setting here, but another way to write ACL SETUSER default. Each CONFIG SET has passed a
+ * read barrier of its own (session/confirm.c), so its user's rights are current. */
 #include "server/config/setting.h"
 
 #include "base/glob.h"
 #include "base/server_settings.h"
 #include "keyspace/acl/acl.h"
-#include "keyspace/acl/acl_file.h"
 #include "keyspace/entry/key_specs.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/store/cluster_settings.h"
@@ -69,31 +71,11 @@ static void get_cluster_enabled(const struct fl_server *server, char *out, size_
     snprintf(out, out_size, "%s", server->options.is_standalone ? "no" : "yes");
 }
 
-/* Whether the password would replace those of the files without being valid itself. */
-static bool would_lock_out(const struct fl_server *server, struct fl__bytes password)
+/* CONFIG SET does not come here: see set_password(). */
+static const char *refuse_password(struct fl_server *server, struct fl__bytes value, bool change)
 {
-    if (server->users == NULL) /* `serve --check` has no state. */
-        return false;
-    const struct fl__user *user = server->users->plain;
-    char hash[FL__SHA256_TEXT_SIZE];
-    fl__sha256_text(password, hash);
-    return password.size > 0 && user->tracks_files && !user->needs_no_password &&
-           !fl__user_admits(user, hash) &&
-           !fl__sha256_text_equal(hash, server->logins->rotation.own.file_hash);
-}
-
-/* For clients that log in from now on; who is in stays in. */
-static const char *set_password(struct fl_server *server, struct fl__bytes value, bool change)
-{
-    if (value.size > FL__PASSWORD_SIZE_MAX)
-        return "a password has at most 512 bytes";
-    if (value.size == 0 && !fl_address_is_loopback(server->settings.listen))
-        return "this node listens off loopback: without a password everybody could read and write everything";
-    if (change)
-        fl__login_set_password(server, value);
-    else if (would_lock_out(server, value))
-        return "because of a revocation, this password needs ACL SETUSER default >PASSWORD first";
-    return NULL;
+    (void)server, (void)value, (void)change;
+    return "the password is no setting of one node: use --password-file";
 }
 
 static void get_percentiles(const struct fl_server *server, char *out, size_t out_size)
@@ -298,6 +280,16 @@ bool fl__setting_is_option(uint32_t setting)
     return settings[setting].is_option;
 }
 
+bool fl__setting_is_voted_on(uint32_t setting)
+{
+    return setting < SETTING_COUNT && settings[setting].is_option && settings[setting].is_of_cluster;
+}
+
+static bool is_password(uint32_t setting)
+{
+    return settings[setting].set == refuse_password;
+}
+
 /* Each option goes before the first name that follows it in the alphabet. */
 void fl__setting_order(uint32_t order[FL__SETTINGS_MAX])
 {
@@ -358,8 +350,6 @@ struct fl__bytes fl__setting_get(const struct fl_server *server, uint32_t settin
     setting = resolve(setting);
     const struct setting *row = &settings[setting];
     const char *text = row->initial;
-    if (row->set == set_password) /* A zero byte in it does not end it. */
-        return (struct fl__bytes){server->settings.password, server->settings.password_size};
     if (row->is_of_cluster) {
         const enum fl__cluster_setting shared = shared_of(setting);
         fl__cluster_settings_print(shared, fl__cluster_settings_get(server->store, shared), out);
@@ -579,7 +569,9 @@ void fl__local_config_get(struct fl__client *client, struct fl__reply *reply, co
     size_t count = 0;
     uint64_t steps = FL__NAME_STEPS_MAX;
     for (uint32_t k = 0; k < SETTING_COUNT; k++) {
-        chosen[k] = find_pattern(k, args + 2, arg_count - 2, &steps);
+        /* An empty value would open the cluster when a tool writes it back. */
+        const bool is_secret = is_password(k) && fl__login_has_password(client->server);
+        chosen[k] = is_secret ? NULL : find_pattern(k, args + 2, arg_count - 2, &steps);
         count += chosen[k] != NULL;
     }
     if (steps == 0) {
@@ -611,7 +603,8 @@ static void refuse(struct fl__reply *reply, uint32_t setting, const char *why)
 struct parts {
     struct fl__bytes own[2 + 2 * FL__SETTINGS_MAX], logged[2 + 2 * FL__CLUSTER_SETTING_COUNT];
     uint32_t own_count, logged_count;
-    uint32_t level; /* That the log needs for the second part. */
+    uint32_t level;                   /* That the log needs for the second part. */
+    const struct fl__bytes *password; /* The value of requirepass; NULL: the call does not change it. */
 };
 
 /* Versions before level 10 accept noeviction anywhere and at once. So does this one, while it is in force. */
@@ -622,14 +615,31 @@ static bool needs_entry(const struct fl_server *server, uint32_t setting, struct
              fl__bytes_is(value, fl__policy_name(FL__NOEVICTION)));
 }
 
+/* A tool that writes back what CONFIG GET has told must not set nopass, which would void later files. */
+static bool changes_password(const struct fl_server *server, struct fl__bytes value)
+{
+    return value.size > 0 || fl__login_has_password(server);
+}
+
+/* NULL, or why requirepass cannot get the value. */
+static const char *check_password(struct fl__client *client, struct fl__bytes value, uint32_t arg_count)
+{
+    const struct fl_server *server = client->server;
+    if (!changes_password(server, value))
+        return NULL;
+    if (value.size > FL__PASSWORD_SIZE_MAX)
+        return "a password has at most 512 bytes";
+    if (value.size == 0 && !fl_address_is_loopback(server->settings.listen))
+        return "this node listens off loopback: without a password everybody could read and write everything";
+    if (client->in_exec || arg_count > 4)
+        return "the password changes on all nodes: set it in a call of its own, outside a transaction";
+    return NULL;
+}
+
 /* NULL, or why the setting cannot get the value. */
 static const char *check_value(struct fl__client *client, uint32_t setting, struct fl__bytes value)
 {
     const struct setting *row = &settings[setting];
-    if (row->at == offsetof(struct fl_server, options.memory_max) && !client->login.is_confirmed &&
-        fl__policy_evicts(client->server->cluster->policy))
-        return "this limit evicts keys on all nodes, and this node cannot confirm your login with the "
-               "cluster; try again when it has a quorum";
     int64_t number;
     if (row->applied == cap_clients && parse_number(row, value, 0, &number) == NULL &&
         exceeds_open_files(client->server, number))
@@ -644,6 +654,10 @@ static const char *check_value(struct fl__client *client, uint32_t setting, stru
 static void add_pair(const struct fl_server *server, uint32_t setting, const struct fl__bytes pair[2],
                      struct parts *parts)
 {
+    if (is_password(setting)) {
+        parts->password = changes_password(server, pair[1]) ? &pair[1] : NULL;
+        return;
+    }
     const bool is_logged = needs_entry(server, setting, pair[1]);
     uint32_t *count = is_logged ? &parts->logged_count : &parts->own_count;
     memcpy((is_logged ? parts->logged : parts->own) + *count, pair, 2 * sizeof *pair);
@@ -661,6 +675,7 @@ static bool split_pairs(struct fl__client *client, const struct fl__bytes *args,
     memcpy(parts->logged, args, 2 * sizeof *args);
     parts->own_count = parts->logged_count = 2;
     parts->level = 0;
+    parts->password = NULL;
     for (uint32_t k = 2; k < arg_count; k += 2) {
         struct fl__bytes name = args[k];
         uint32_t setting = fl__setting_find(name);
@@ -669,7 +684,9 @@ static bool split_pairs(struct fl__client *client, const struct fl__bytes *args,
                                    (int)(name.size < 128 ? name.size : 128), name.data);
             return false;
         }
-        const char *why = found[setting] ? "duplicate parameter" : check_value(client, setting, args[k + 1]);
+        const char *why = found[setting]         ? "duplicate parameter"
+                          : is_password(setting) ? check_password(client, args[k + 1], arg_count)
+                                                 : check_value(client, setting, args[k + 1]);
         if (why != NULL) {
             refuse(reply, setting, why);
             return false;
@@ -680,10 +697,9 @@ static bool split_pairs(struct fl__client *client, const struct fl__bytes *args,
     return true;
 }
 
-/* Sets the checked pairs that need no entry. A login that is not confirmed changes nothing on other nodes.
- * False: memory is short, and only the pairs before that one are set. */
+/* Sets the checked pairs that need no entry. False: memory is short, and only the pairs before that one are set. */
 static bool set_own(struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count,
-                    bool is_confirmed, struct fl__reply *reply)
+                    struct fl__reply *reply)
 {
     for (uint32_t k = 2; k < arg_count; k += 2) {
         const uint32_t setting = fl__setting_find(args[k]);
@@ -696,10 +712,8 @@ static bool set_own(struct fl_server *server, const struct fl__bytes *args, uint
         }
         if (shared == FL__NOTIFY_KEYSPACE_EVENTS)
             fl__shared_settings_hide_events(server);
-        if (shared < FL__CLUSTER_SETTING_COUNT && is_confirmed)
+        if (shared < FL__CLUSTER_SETTING_COUNT)
             fl__shared_settings_request(server, shared, args[k + 1]);
-        else if (shared < FL__CLUSTER_SETTING_COUNT)
-            fl__shared_settings_withdraw(server, shared);
     }
     return true;
 }
@@ -711,10 +725,10 @@ void fl__setting_on_cluster_change(void *context)
     const struct fl__pending *p = task->is_running && task->request != NULL ? task->request->owner : NULL;
     fl__shared_settings_changed(server);
     if (p != NULL && p->holes != NULL)
-        (void)set_own(server, p->holes->args, p->holes->arg_count, true, NULL);
+        (void)set_own(server, p->holes->args, p->holes->arg_count, NULL);
 }
 
-/* The node's own pairs stay out of the log: one may be a password. They wait with the call, as the local
+/* The node's own pairs stay out of the log. They wait with the call, as the local
  * commands of a transaction do. */
 static void send_entry(struct fl__client *client, struct fl__reply *reply, const struct parts *parts)
 {
@@ -743,12 +757,8 @@ static void propose(struct fl__client *client, struct fl__reply *reply, const st
 {
     struct fl_server *server = client->server;
     const int obstacle = fl__server_obstacle(server);
-    if (obstacle != FL_OK || !client->login.is_confirmed) {
-        /* Without a quorum, a login that cannot be confirmed is good for this node's own settings only. */
-        fl__error_outcome(reply, server, obstacle != FL_OK ? obstacle : FL_EUNAVAILABLE, true);
-    } else if (!fl__server_has_level(server, parts->level) && client->login.is_admitted_alone) {
-        /* A node that is cut off cannot know whether the others have completed the upgrade. */
-        fl__error_outcome(reply, server, FL_EUNAVAILABLE, true);
+    if (obstacle != FL_OK) {
+        fl__error_outcome(reply, server, obstacle, true);
     } else if (!fl__server_has_level(server, parts->level)) {
         fl__error(
             reply, FL__CODE_NOT_BEFORE_UPGRADE,
@@ -762,6 +772,40 @@ static void propose(struct fl__client *client, struct fl__reply *reply, const st
     }
 }
 
+/* Sends ACL SETUSER default, with `resetpass` and the password, or with `nopass` for an empty one. */
+static void set_password(struct fl__client *client, struct fl__reply *reply, struct fl__bytes password)
+{
+    char rule[1 + FL__SHA256_TEXT_SIZE] = "#";
+    struct fl__bytes args[7] = {fl__bytes_of("ACL"),
+                                fl__bytes_of("SETUSER"),
+                                fl__bytes_of(FL__ACL_DEFAULT),
+                                fl__bytes_of(password.size > 0 ? "resetpass" : "nopass"),
+                                {rule, sizeof rule}};
+    uint32_t count = password.size > 0 ? 5 : 4;
+    struct fl__text_list rules;
+    struct fl__bytes word;
+    char mark;
+    fl__sha256_text(password, rule + 1);
+    if (!fl__login_may_change(client->server)) {
+        fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
+                  "the password can be set when the upgrade is complete: fairlead upgrade finish; not done");
+        return;
+    }
+    if (!fl__login_permits(client, fl__command_look_up(&fl__commands, args, count), args, count, false,
+                           reply) ||
+        !fl__login_prepare_rules(client->server, args, count, &rules, reply))
+        return;
+    fl_assert(3 + rules.count <= sizeof args / sizeof *args);
+    count = 3;
+    for (size_t at = 0; fl__text_list_next(&rules, &at, &mark, &word);)
+        args[count++] = word;
+    client->deferred = true;
+    fl__dispatch_write(client, client->last_command, args, count);
+    fl__text_list_release(&rules);
+    if (client->last != NULL && !client->last->answered)
+        client->flight = FL__FLIGHT_ALONE;
+}
+
 void fl__local_config_set(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
                           uint32_t arg_count)
 {
@@ -772,11 +816,15 @@ void fl__local_config_set(struct fl__client *client, struct fl__reply *reply, co
     }
     if (!split_pairs(client, args, arg_count, &parts, reply))
         return;
+    if (parts.password != NULL) {
+        set_password(client, reply, *parts.password);
+        return;
+    }
     if (parts.logged_count > 2) {
         propose(client, reply, &parts);
         return;
     }
-    if (set_own(client->server, parts.own, parts.own_count, client->login.is_confirmed, reply))
+    if (set_own(client->server, parts.own, parts.own_count, reply))
         fl__reply_ok(reply);
     if (!client->in_exec) /* So that a request stands in the log before the client's next write. */
         fl__shared_settings_kick(client->server);

@@ -29,6 +29,7 @@ uint32_t fl__setting_count(void);
 uint32_t fl__setting_find(struct fl__bytes name); /* fl__setting_count(): there is none. */
 const char *fl__setting_name(uint32_t setting);
 bool fl__setting_is_option(uint32_t setting);             /* `serve` has an option of that name. */
+bool fl__setting_is_voted_on(uint32_t setting);           /* It is in struct fl__local_values. */
 void fl__setting_order(uint32_t order[FL__SETTINGS_MAX]); /* In which CONFIG GET and REWRITE list them. */
 /* It was set to another value than it had, and nothing depends on it. */
 bool fl__setting_is_unused(const struct fl_server *server, uint32_t setting);

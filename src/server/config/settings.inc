@@ -36,7 +36,7 @@
     ROW("port", TEXT, NULL, .get = get_port, SHOWN),
     ROW("protected-mode", FIXED, "yes", .why = "off loopback there is always a password"),
     ROW("proto-max-bulk-len", FIXED, "67108864", .why = "a value has at most 64 MiB"),
-    ROW("requirepass", TEXT, NULL, IN(settings.password), .set = set_password),
+    ROW("requirepass", TEXT, "", .set = refuse_password),
     ROW("save", FIXED, "", .why = "every write is in a log already; snapshots are taken as the log grows, and by BGSAVE"),
     ROW("script-time-limit", TEXT, NULL, OF_CLUSTER),
     ROW("slowlog-log-slower-than", NUMBER(-1, 9223372036854775807), "10000", IN(settings.slower_than_us)),

@@ -37,7 +37,7 @@ enum kind { KIND_NONE, KIND_SETUSER, KIND_CONFIG_SET, KIND_MEMBER, KIND_TRANSACT
 struct fl__audit {
     struct fl_server *server;
     fl__audit_listener *listener; /* NULL: a client asked. */
-    bool is_warning;
+    bool is_warning, is_silent_if_refused;
     enum kind kind;
     char who[WHO_SIZE];
     char unchecked[COMMAND_SIZE];  /* The command without its rules or values. */
@@ -179,10 +179,9 @@ static void describe_command(enum kind kind, const struct fl__bytes *args, uint3
     struct text text = text_in(out, COMMAND_SIZE);
     for (uint32_t k = 0; k < arg_count && !text.is_cut; k++) {
         struct fl__file_record record;
-        /* The node has put its own password before the rules, which is no part of the change. */
-        if (kind == KIND_SETUSER && k == 3 && begins_with(args[k], "#") &&
-            fl__file_record_parse((struct fl__bytes){args[k].data + 1, args[k].size - 1}, &record) &&
-            record.kind == FL__FILE_HELD)
+        /* The node has put records before the rules, which are no part of the change. */
+        if (kind == KIND_SETUSER && k >= 3 && begins_with(args[k], "#") &&
+            fl__file_record_parse((struct fl__bytes){args[k].data + 1, args[k].size - 1}, &record))
             continue;
         put(&text, k > 0 ? " " : "");
         put_argument(&text, kind, args, k);
@@ -276,9 +275,8 @@ struct fl__audit *fl__audit_begin(struct fl__client *client, const struct fl__co
     return audit;
 }
 
-struct fl__audit *fl__audit_begin_own(struct fl_server *server, const char *origin,
-                                      const struct fl__bytes *args, uint32_t arg_count,
-                                      fl__audit_listener *listener)
+struct fl__audit *fl__audit_begin_own(struct fl_server *server, const struct fl__audit_origin *origin,
+                                      const struct fl__bytes *args, uint32_t arg_count)
 {
     struct fl__audit *audit = create(server, KIND_SETUSER);
     if (audit == NULL || !add_command(audit, KIND_SETUSER, args, arg_count)) {
@@ -286,9 +284,10 @@ struct fl__audit *fl__audit_begin_own(struct fl_server *server, const char *orig
         return NULL;
     }
     struct text who = text_in(audit->who, sizeof audit->who);
-    put_field(&who, "by", fl__bytes_of(origin), NAME_SIZE);
-    audit->listener = listener;
-    audit->is_warning = arg_count > 4; /* One rule only records the password that a node has. */
+    put_field(&who, "by", fl__bytes_of(origin->name), NAME_SIZE);
+    audit->listener = origin->listener;
+    audit->is_warning = origin->is_warning;
+    audit->is_silent_if_refused = origin->is_silent_if_refused;
     return audit;
 }
 
@@ -396,7 +395,7 @@ void fl__audit_end(struct fl__audit **slot, struct fl__bytes reply, bool was_sen
     const bool is_checked = was_sent || outcome == FL__AUDIT_DONE || audit->kind == KIND_TRANSACTION;
     if (audit->kind == KIND_TRANSACTION && outcome == FL__AUDIT_DONE)
         write_transaction(audit);
-    else
+    else if (outcome != FL__AUDIT_REFUSED || !audit->is_silent_if_refused)
         while (fl__text_list_next(&audit->commands, &at, &mark, &command))
             write_line(audit, outcome, is_checked ? command.data : audit->unchecked, why);
     if (audit->listener != NULL)

@@ -21,10 +21,15 @@ struct fl__audit *fl__audit_begin(struct fl__client *client, const struct fl__co
 
 /* `why` is the error without secrets, or empty. */
 typedef void fl__audit_listener(struct fl_server *server, enum fl__audit_outcome outcome, const char *why);
-/* For an ACL SETUSER that the node itself proposes; `origin` names the cause. NULL: no memory. */
-struct fl__audit *fl__audit_begin_own(struct fl_server *server, const char *origin,
-                                      const struct fl__bytes *args, uint32_t arg_count,
-                                      fl__audit_listener *listener);
+/* Why the node itself proposes an ACL SETUSER. */
+struct fl__audit_origin {
+    const char *name; /* For the field `by`. */
+    bool is_warning, is_silent_if_refused;
+    fl__audit_listener *listener;
+};
+/* For such an ACL SETUSER. NULL: no memory. */
+struct fl__audit *fl__audit_begin_own(struct fl_server *server, const struct fl__audit_origin *origin,
+                                      const struct fl__bytes *args, uint32_t arg_count);
 
 /* Notes the reply to one command of a transaction. */
 void fl__audit_note(struct fl__audit *audit, const struct fl__command *command, struct fl__bytes reply);

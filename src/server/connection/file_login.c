@@ -1,75 +1,99 @@
-/* file_login.c - the passwords of password files that this node accepts: see file_login.h. */
+/* file_login.c - the part of the password file in logins and in ACL SETUSER: see file_login.h. */
 #include "server/connection/file_login.h"
 
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_file.h"
+#include "keyspace/acl/file_passwords.h"
 #include "keyspace/entry/levels.h"
-#include "server/connection/login.h"
 #include "server/state/server.h"
 
 #include <string.h>
 
-int64_t fl__file_login_holder(const struct fl_node_status *status, fl_id member)
+struct fl__own_file fl__file_login_own(const struct fl_server *server)
 {
-    uint32_t cluster = 0;
-    for (size_t k = 0; k < sizeof status->cluster_id; k++)
-        cluster = cluster * 16777619u + status->cluster_id[k];
-    return (int64_t)(cluster % INT32_MAX + 1) << 32 | (uint32_t)(member ^ member >> 32);
+    const struct fl__local_values *own = &server->settings.local;
+    return (struct fl__own_file){.hash = own->has_password ? own->password : NULL,
+                                 .now_s = (int64_t)(server->io->vtable->wall_clock_us(server->io) / 1000000)};
 }
 
-const struct fl__own_file *fl__file_login_own(const struct fl_server *server)
+bool fl__file_login_find_agreement(const struct fl_server *server, const struct fl_node_status *status,
+                                   struct fl__file_rule *out)
 {
-    struct fl__own_file *own = &server->logins->rotation.own;
+    struct fl__local_values most;
+    if (!fl__local_values_find_majority(server, status, FL__LOCAL_PASSWORD, &most))
+        return false;
+    *out = (struct fl__file_rule){.standing = FL__PASSWORD_IS_AGREED,
+                                  .number = server->users->plain->password_changes};
+    memcpy(out->hash, most.password, sizeof out->hash);
+    return fl__user_takes_file_rule(server->users->plain, out);
+}
+
+bool fl__file_login_is_awaited(struct fl_server *server, const char *hash)
+{
     struct fl_node_status status;
-    own->now_s = (int64_t)(server->io->vtable->wall_clock_us(server->io) / 1000000);
-    own->has_overlap = server->options.password_overlap_us > 0;
-    own->held.holder = 0;
-    if (own->has_password && server->node != NULL) {
-        fl_node_status(server->node, &status);
-        own->held.holder = fl__file_login_holder(&status, status.id);
-    }
-    return own;
-}
-
-bool fl__file_login_fits(const struct fl_server *server, const struct fl__user *user,
-                         const struct fl__proof *proof)
-{
-    if (proof->was_open && fl__user_is_open(user))
-        return true;
-    if (proof->fits_file)
-        return fl__user_admits(user, proof->hash);
-    return proof->has_password && fl__user_files_accept(user, fl__file_login_own(server), proof->hash);
+    struct fl__file_rule rule;
+    if (server->node == NULL || !fl__server_has_level(server, FL__AGREEMENT_LEVEL))
+        return false;
+    fl_node_status(server->node, &status);
+    return fl__file_login_find_agreement(server, &status, &rule) && fl__sha256_text_equal(rule.hash, hash);
 }
 
 bool fl__file_login_may_lag(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password)
 {
     char hash[FL__SHA256_TEXT_SIZE];
     fl__sha256_text(password, hash);
-    return server->options.password_overlap_us > 0 && fl__user_admits(server->users->plain, hash) &&
-           fl__bytes_equal(name, server->users->plain->name);
+    /* Members that have never had a file are not about to get one: that takes a restart. */
+    const bool has_files =
+        server->settings.local.has_password || fl__user_agreed(server->users->plain) != NULL;
+    return has_files && server->options.password_overlap_us > 0 &&
+           fl__user_admits(server->users->plain, hash) && fl__bytes_equal(name, server->users->plain->name);
 }
 
-/* The marks say only what this node's file has, so that the rules can revoke a password that the log does not
- * know yet. Whether that password is valid is decided in the log. */
+static bool add_record(struct fl__text_list *rules, enum fl__file_kind kind, const char *hash)
+{
+    struct fl__file_record record = {.kind = kind};
+    char text[1 + FL__FILE_RECORD_SIZE] = "#";
+    memcpy(record.hash, hash, sizeof record.hash);
+    return fl__text_list_add(rules, 0,
+                             (struct fl__bytes){text, 1 + fl__file_record_print(&record, text + 1).size});
+}
+
+/* The records that precede the client's rules. None of them makes a password valid. */
+static bool add_records(struct fl_server *server, struct fl__text_list *out)
+{
+    const struct fl__user *user = server->users->plain;
+    const struct fl__own_file own = fl__file_login_own(server);
+    char none[FL__SHA256_TEXT_SIZE];
+    fl__sha256_text(fl__bytes_of(""), none);
+    /* A holder of 0 only sets `tracks_files`, without which a new password would replace the files. */
+    if (!fl__server_has_level(server, FL__AGREEMENT_LEVEL) && !add_record(out, FL__FILE_HELD, none))
+        return false;
+    /* The rules must be able to revoke a password that logs in here, although the log has not got it yet. */
+    const bool is_ahead_of_log = own.hash != NULL && fl__user_accepts(user, &own, own.hash) &&
+                                 fl__user_standing(user, own.hash) == FL__PASSWORD_IS_UNKNOWN;
+    return !is_ahead_of_log || add_record(out, FL__FILE_NEW, own.hash);
+}
+
 bool fl__file_login_mark_rules(struct fl_server *server, struct fl__bytes name, struct fl__text_list *rules)
 {
-    const struct fl__own_file *own = fl__file_login_own(server);
+    const struct fl__local_values *own = &server->settings.local;
     struct fl__text_list marked = {0};
     struct fl__bytes rule;
-    char text[1 + FL__FILE_RECORD_SIZE] = "#", mark;
+    char text[1 + FL__FILE_RECORD_SIZE], mark;
     _Static_assert(sizeof FL__RULE_KEEPS_FILE == sizeof FL__RULE_OF_FILE, "either fits");
     if (!fl__bytes_equal(name, fl__bytes_of(FL__ACL_DEFAULT)) ||
         !fl__server_has_level(server, FL__FILE_RULES_LEVEL))
         return true;
     const bool tracks = fl__server_has_level(server, FL__FILE_HOLDERS_LEVEL);
-    rule = (struct fl__bytes){text, 1 + fl__file_record_print(&own->held, text + 1).size};
-    if (tracks && !fl__text_list_add(&marked, 0, rule))
+    if (tracks && !add_records(server, &marked)) {
+        fl__text_list_release(&marked);
         return false;
+    }
     for (size_t at = 0; fl__text_list_next(rules, &at, &mark, &rule);) {
         const bool needs_mark = !tracks && own->has_password && rule.size == 1 + FL__SHA256_TEXT_SIZE;
         const bool adds = needs_mark && rule.data[0] == '#';
         const bool removes_own =
-            needs_mark && rule.data[0] == '!' && fl__sha256_text_equal(rule.data + 1, own->held.hash);
+            needs_mark && rule.data[0] == '!' && fl__sha256_text_equal(rule.data + 1, own->password);
         if (adds || removes_own) {
             memcpy(text, rule.data, rule.size);
             memcpy(text + rule.size, adds ? FL__RULE_KEEPS_FILE : FL__RULE_OF_FILE, sizeof FL__RULE_OF_FILE);

@@ -70,34 +70,20 @@ static struct fl__user *make_member(uint64_t pass)
 }
 
 /* Who shows a member's certificate while the default user is off: may look after the cluster. It could do so
- * as a member, too. So a new node can always join. */
+ * as a member, too. */
 static struct fl__user *make_holder(void)
 {
     static const char *const rules[] = {"on", "+fairlead", "+config|set", "+client|setname", NULL};
     return make_own("a member's certificate", rules);
 }
 
-static void set_own(struct fl__password_rotation *rotation, struct fl__bytes password)
-{
-    struct fl__own_file *own = &rotation->own;
-    own->previous = (struct fl__file_record){.kind = FL__FILE_OLD};
-    if (own->has_password)
-        memcpy(own->previous.hash, own->held.hash, sizeof own->held.hash);
-    own->held.kind = FL__FILE_HELD;
-    fl__sha256_text(password, own->held.hash);
-    own->has_password = password.size > 0;
-    own->is_overridden = !fl__sha256_text_equal(own->held.hash, rotation->own.file_hash);
-}
-
-struct fl__login_state *fl__login_state_create(uint64_t pass, const char *file_password)
+struct fl__login_state *fl__login_state_create(uint64_t pass)
 {
     struct fl__login_state *logins = calloc(1, sizeof *logins);
     if (logins == NULL)
         return NULL;
-    fl__sha256_text(fl__bytes_of(file_password), logins->rotation.own.file_hash);
     logins->member = pass != 0 ? make_member(pass) : NULL;
     logins->holder = make_holder();
-    set_own(&logins->rotation, fl__bytes_of(file_password));
     if (logins->holder != NULL && (logins->member != NULL || pass == 0))
         return logins;
     fl__login_state_destroy(logins);
@@ -159,8 +145,8 @@ struct fl__bytes fl__login_name(const struct fl__client *client)
 
 bool fl__login_has_password(const struct fl_server *server)
 {
-    const struct fl__user *user = default_user(server);
-    return !user->needs_no_password && (server->settings.password_size > 0 || !fl__user_is_open(user));
+    const struct fl__own_file own = fl__file_login_own(server);
+    return fl__user_asks_for_password(default_user(server), &own);
 }
 
 static bool needs_login(const struct fl_server *server)
@@ -168,27 +154,42 @@ static bool needs_login(const struct fl_server *server)
     return fl__login_has_password(server) || !default_user(server)->is_on;
 }
 
-static struct fl__proof make_proof(const struct fl_server *server, struct fl__bytes password)
+static struct fl__proof make_proof(struct fl__bytes password)
 {
-    const char *own = server->logins->rotation.own.held.hash;
-    struct fl__proof proof = {.has_password = true, .was_open = server->settings.password_size == 0};
+    struct fl__proof proof = {.has_password = true};
     fl__sha256_text(password, proof.hash);
-    proof.fits_file = !proof.was_open && fl__sha256_text_equal(proof.hash, own);
     return proof;
+}
+
+/* `hash` is NULL if no password was shown. */
+static bool takes_password(const struct fl_server *server, const struct fl__user *user, const char *hash)
+{
+    const struct fl__own_file own = fl__file_login_own(server);
+    if (!fl__user_asks_for_password(user, &own))
+        return true;
+    if (hash == NULL)
+        return false;
+    /* The node may have missed a change of the password, and its operator needs its status. */
+    const bool is_own = server->logins->admits_own_file && user == default_user(server) && own.hash != NULL &&
+                        fl__sha256_text_equal(hash, own.hash) && fl__user_admits(user, hash);
+    return is_own || fl__user_accepts(user, &own, hash);
 }
 
 static bool fits(const struct fl_server *server, const struct fl__user *user, const struct fl__proof *proof)
 {
-    if (user == NULL || !user->is_on || proof->is_revoked)
-        return false;
-    return user->needs_no_password || (proof->has_password && fl__user_has_added(user, proof->hash)) ||
-           fl__file_login_fits(server, user, proof);
+    return user != NULL && user->is_on && !proof->is_revoked &&
+           takes_password(server, user, proof->has_password ? proof->hash : NULL);
 }
 
 bool fl__login_fits(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password)
 {
-    const struct fl__proof proof = make_proof(server, password);
+    const struct fl__proof proof = make_proof(password);
     return fits(server, user_named(server, name), &proof);
+}
+
+bool fl__login_admits_joiner(const struct fl_server *server, const char *hash)
+{
+    return takes_password(server, default_user(server), hash);
 }
 
 /* A certificate of this cluster stands for the password of the default user: its key is worth as much. If
@@ -246,7 +247,6 @@ void fl__login_check_proof(struct fl__client *client)
     } else if (fl__certificate_names_user(client, &named)) {
         client->authenticated = accept_certificate_user(client, named.name);
     } else {
-        login->proof.was_open |= server->settings.password_size == 0;
         client->authenticated =
             fits(server, default_user(server), &login->proof) || accept_certificate(client);
     }
@@ -267,7 +267,7 @@ void fl__login_log_out(struct fl__client *client)
 
 int fl__login_log_in(struct fl__client *client, struct fl__bytes name, struct fl__bytes password)
 {
-    const struct fl__proof proof = make_proof(client->server, password);
+    const struct fl__proof proof = make_proof(password);
     if (!fits(client->server, user_named(client->server, name), &proof))
         return FL_EREFUSED;
     char *copy = malloc(name.size + 1);
@@ -282,18 +282,14 @@ int fl__login_log_in(struct fl__client *client, struct fl__bytes name, struct fl
     return FL_OK;
 }
 
-void fl__login_set_password(struct fl_server *server, struct fl__bytes password)
+static struct fl__own_file find_own_file(const void *server)
 {
-    server->settings.password_size = password.size;
-    memset(server->settings.password, 0, sizeof server->settings.password);
-    if (password.size > 0)
-        memcpy(server->settings.password, password.data, password.size);
-    set_own(&server->logins->rotation, password);
+    return fl__file_login_own(server);
 }
 
-void fl__login_tell_password(struct fl_server *server)
+void fl__login_use_store(struct fl_server *server)
 {
-    fl__store_set_own_file(server->store, &server->logins->rotation.own);
+    fl__store_set_own_file(server->store, find_own_file, server);
     for (struct fl__link *link = server->clients.all.next; link != &server->clients.all; link = link->next)
         fl__container(link, struct fl__client, all)->login.changes = 0;
 }

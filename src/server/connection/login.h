@@ -14,7 +14,6 @@
 #include "base/text_list.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/entry/payload.h"
-#include "server/connection/file_login.h"
 
 struct fl__audit;
 struct fl__client;
@@ -24,8 +23,6 @@ struct fl_server;
 /* What a client has shown to log in. It is kept so that a provisional login can be checked again. */
 struct fl__proof {
     bool has_password; /* By AUTH or HELLO. Otherwise a certificate counts, or that no password is needed. */
-    bool fits_file;    /* It was the password of this node's file. */
-    bool was_open;     /* This node had no password of its own. */
     bool is_revoked;   /* The password or the certificate did not fit the confirmed users. */
     bool is_certificate_user; /* It has logged in as the user that its certificate names. */
     char hash[FL__SHA256_TEXT_SIZE];
@@ -64,11 +61,11 @@ struct fl__login_state {
     uint64_t users_seen;     /* struct fl__users' changes, as of the last look at who is connected. */
     /* The users that judge the call being started, on a node without a quorum. NULL: the applied ones. */
     const struct fl__users *log_users;
-    struct fl__password_rotation rotation;
+    bool admits_own_file; /* That call is public, so the password of this node's file logs in for it. */
 };
 
 /* `pass` is the node's, or 0. NULL: no memory. */
-struct fl__login_state *fl__login_state_create(uint64_t pass, const char *file_password);
+struct fl__login_state *fl__login_state_create(uint64_t pass);
 void fl__login_state_destroy(struct fl__login_state *logins); /* NULL is allowed. */
 
 /* Members log in at each other as a user that is in no list, because its name has a space; the password is
@@ -91,6 +88,9 @@ bool fl__login_has_password(const struct fl_server *server);
 FL_MUST_USE int fl__login_log_in(struct fl__client *client, struct fl__bytes name, struct fl__bytes password);
 /* Whether the name and the password would log a client in. */
 bool fl__login_fits(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password);
+/* Whether a node that wants to join has one of the default user's passwords, or needs none. `hash` is that of
+ * its password file, or NULL. */
+bool fl__login_admits_joiner(const struct fl_server *server, const char *hash);
 void fl__login_log_out(struct fl__client *client); /* It is the default user again. */
 /* Sets client->authenticated, and which user the client is, by its proof and the present users. */
 void fl__login_check_proof(struct fl__client *client);
@@ -116,11 +116,8 @@ bool fl__login_may_change(const struct fl_server *server);       /* The log has 
 FL_MUST_USE bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *args,
                                          uint32_t arg_count, struct fl__text_list *out,
                                          struct fl__reply *error);
-/* Replaces this node's own password, for the clients that log in from now on. Empty: it has none. */
-void fl__login_set_password(struct fl_server *server, struct fl__bytes password);
-/* Tells the store what the password file says now, for ACL LIST; and forgets whom clients were in another
- * store. */
-void fl__login_tell_password(struct fl_server *server);
+/* The server has another store: tells it of the password file, and forgets who clients were in the last one. */
+void fl__login_use_store(struct fl_server *server);
 
 /* The level that a call needs; 0: any. */
 uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count);

@@ -3,6 +3,7 @@
 
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_file.h"
+#include "keyspace/acl/file_passwords.h"
 #include "keyspace/store/rights.h"
 #include "server/monitor/status.h"
 #include "server/state/server.h"
@@ -34,28 +35,26 @@ void fl__password_status_fill(const struct fl_server *server, struct fl__overvie
 {
     const struct fl__user *user = server->users->plain;
     const uint64_t pass = leader_pass(server, &out->common.node);
-    struct fl__own_file own = *fl__store_own_file(server->task.store);
+    struct fl__own_file own = fl__store_own_file(server->task.store);
     struct fl__text_list valid;
     struct fl__bytes hash;
-    char mark, none[FL__SHA256_TEXT_SIZE];
-    fl__sha256_text(fl__bytes_of(""), none);
-    const char *file = own.file_hash;
+    char mark;
     memset(&out->passwords, 0, sizeof out->passwords);
-    out->has_file_password = own.has_password ? fl__user_admits(user, own.held.hash) : fl__user_is_open(user);
-    out->passwords.has_file = !fl__sha256_text_equal(file, none);
-    out->passwords.is_overridden = own.is_overridden;
-    out->passwords.is_file_refused = out->passwords.has_file && !fl__user_has_added(user, file) &&
-                                     !fl__user_files_accept(user, &own, file);
+    out->has_file_password = own.hash != NULL ? fl__user_admits(user, own.hash) : fl__user_is_open(user);
+    out->passwords.has_file = own.hash != NULL;
+    out->passwords.is_file_refused = own.hash != NULL && !fl__user_admits(user, own.hash);
     if (pass == 0)
         return;
-    write_tag(pass, own.held.hash, out->passwords.own_tag);
+    write_tag(pass, server->settings.local.password, out->passwords.own_tag);
     if (fl__user_list_passwords(user, &own, &valid))
         out->passwords.count = valid.count;
     own.now_s = INT64_MAX;
     char *tag = out->passwords.tags, *end = tag + sizeof out->passwords.tags - 1;
     for (size_t at = 0; tag < end && fl__text_list_next(&valid, &at, &mark, &hash); tag += 1 + TAG_SIZE) {
-        tag[0] =
-            fl__user_has_added(user, hash.data) || fl__user_files_accept(user, &own, hash.data) ? '+' : '-';
+        tag[0] = fl__user_accepts(user, &own, hash.data) &&
+                         fl__user_standing(user, hash.data) != FL__PASSWORD_IS_LEAVING
+                     ? '+'
+                     : '-';
         write_tag(pass, hash.data, tag + 1);
     }
     fl__text_list_release(&valid);

@@ -4,7 +4,8 @@
  * the implicit one of a connection without AUTH. It is confirmed when its credentials still fit after a read
  * barrier (a barrier, read.c) that began after they were shown. That takes one barrier for each login, shared
  * by all that wait. Afterwards commands about keys need none: a write is checked in the log, and a read at
- * its own barrier. Refusals, AUTH and administrative commands each wait for a barrier of their own.
+ * its own barrier. Refusals, AUTH and administrative commands each wait for a barrier of their own. A call
+ * that the cluster has not confirmed changes nothing on its node, and sees nothing newer than that node's log.
  *
  * What happens while no barrier passes depends on what the command can reach: see enum scope, and
  * docs/design/server.md#logins. */
@@ -36,10 +37,12 @@
 #define RECENT_US 1000000u /* So long a barrier that has passed counts for the web port. */
 #define FILE_US 500000u    /* Within this time, a changed password file of any node is in the log. */
 
+/* A transaction has the last of the scopes of its commands. */
 enum scope {
     SCOPE_PUBLIC, /* The connection, discovery, status: the web port shows as much without a password. */
     SCOPE_STALE,  /* Keys, read from this node alone: `reads stale`. */
-    SCOPE_NODE,   /* This node's log, snapshots, settings and clients. */
+    SCOPE_RESCUE, /* Looks at this node's log, snapshots, settings and clients, or needs the leader. */
+    SCOPE_NODE,   /* Changes this node, or shows what comes later. It never runs without its barrier. */
     SCOPE_KEYS,   /* Keys and messages through the cluster, which needs a quorum anyway. */
 };
 
@@ -65,12 +68,11 @@ static bool is_login(const struct fl__command *command)
     return command->marks & (FL__AUTH_BY_ARGS | FL__AUTH_BY_OPTION);
 }
 
-static bool has_administrative_hole(const struct fl__multi *multi)
+static enum scope scope_of_local(const struct fl__command *command)
 {
-    for (const struct fl__hole *hole = multi->holes; hole != NULL; hole = hole->next)
-        if (is_administrative(hole->command) || is_login(hole->command))
-            return true;
-    return false;
+    if (!is_administrative(command))
+        return SCOPE_PUBLIC;
+    return command->marks & FL__FOR_RESCUE ? SCOPE_RESCUE : SCOPE_NODE;
 }
 
 static enum scope scope_of_read(const struct fl__client *client)
@@ -84,8 +86,23 @@ static enum scope scope_of_exec(const struct fl__client *client)
     if (fl__transaction_has_write(client) || multi->subscribes)
         return SCOPE_KEYS;
     const bool reads = multi->transaction.count > multi->transaction.holes || client->watched.count > 0;
-    const enum scope scope = reads ? scope_of_read(client) : SCOPE_PUBLIC;
-    return scope != SCOPE_KEYS && has_administrative_hole(multi) ? SCOPE_NODE : scope;
+    enum scope scope = reads ? scope_of_read(client) : SCOPE_PUBLIC;
+    for (const struct fl__hole *hole = multi->holes; hole != NULL; hole = hole->next) {
+        const enum scope of_hole = is_login(hole->command) ? SCOPE_RESCUE : scope_of_local(hole->command);
+        scope = of_hole > scope ? of_hole : scope;
+    }
+    return scope;
+}
+
+/* Nothing checks the rights of a local command later, also where it is a part of a transaction. */
+static bool runs_administrative(const struct fl__client *client, const struct fl__command *command)
+{
+    if (client->multi == NULL)
+        return is_administrative(command);
+    const struct fl__hole *hole = command->marks & FL__RUNS_QUEUE ? client->multi->holes : NULL;
+    while (hole != NULL && !is_administrative(hole->command) && !is_login(hole->command))
+        hole = hole->next;
+    return hole != NULL;
 }
 
 static enum scope scope_of(const struct fl__client *client, const struct call *call)
@@ -100,7 +117,7 @@ static enum scope scope_of(const struct fl__client *client, const struct call *c
         return SCOPE_KEYS;
     if (command->class == FL__CLASS_READ || (command->marks & FL__NOTES_KEYS))
         return scope_of_read(client);
-    return is_administrative(command) ? SCOPE_NODE : SCOPE_PUBLIC;
+    return scope_of_local(command);
 }
 
 /* The name and the password in AUTH or HELLO. False: the call has none. */
@@ -157,7 +174,7 @@ static bool is_independent(const struct fl__client *client, const struct call *c
         return fl__login_is_member(client->server, name);
     if ((call->command->flags & FL__NO_AUTH) && !is_login(call->command))
         return true;
-    return client->login.own != NULL && client->login.is_confirmed;
+    return client->login.own != NULL && client->login.is_confirmed && scope_of(client, call) != SCOPE_NODE;
 }
 
 /* ----------------------------------------------------------------------------------------------- barriers */
@@ -186,6 +203,15 @@ void fl__confirm_login(struct fl__client *client)
     fl__server_kick(server);
 }
 
+/* Whether the client's password is in most files, and the log is about to agree on it. */
+static bool awaits_agreement(struct fl__client *client)
+{
+    const struct fl__proof *proof = &client->login.proof;
+    return !client->authenticated && proof->has_password && !proof->is_revoked &&
+           fl__bytes_equal(client->login.sender.name, fl__bytes_of(FL__ACL_DEFAULT)) &&
+           fl__file_login_is_awaited(client->server, proof->hash);
+}
+
 /* Checks a provisional login against the present users. It is final if a barrier has passed since. */
 static void check_login(struct fl__client *client)
 {
@@ -193,7 +219,7 @@ static void check_login(struct fl__client *client)
     struct fl__login *login = &client->login;
     const bool is_current = has_passed(server, login->barrier) || has_passed(server, login->call.barrier);
     fl__login_check_proof(client);
-    if (is_current && !client->authenticated &&
+    if (is_current && !client->authenticated && !awaits_agreement(client) &&
         (login->proof.has_password || login->proof.is_certificate_user))
         login->proof.is_revoked = true;
     login->is_confirmed = is_current && client->authenticated;
@@ -335,15 +361,16 @@ static bool is_worth_a_moment(const struct fl_server *server, const struct fl_no
 
 /* Judges the call by server->logins->log_users from here to fl__confirm_call_end(). */
 static enum refusal judge_by(struct fl__client *client, const struct call *call,
-                             const struct fl__users *users)
+                             const struct fl__users *users, enum scope scope)
 {
     client->server->logins->log_users = users;
+    client->server->logins->admits_own_file = scope == SCOPE_PUBLIC;
     if (!client->login.is_confirmed)
         fl__login_check_proof(client);
     return find_refusal(client, call);
 }
 
-/* The barrier has not passed, and the call needs no quorum. */
+/* The barrier has not passed, and the call is not about the keys of the cluster. */
 static enum fl__confirmation decide_alone(struct fl__client *client, const struct call *call,
                                           enum scope scope)
 {
@@ -357,13 +384,16 @@ static enum fl__confirmation decide_alone(struct fl__client *client, const struc
         return FL__CONFIRM_WAIT;
     const bool is_alone = server->node != NULL && is_on_its_own(server, &status);
     const struct fl__users *users = is_alone ? fl__log_users_get(server, &status) : NULL;
-    const enum refusal refusal = judge_by(client, call, users);
+    const enum refusal refusal = judge_by(client, call, users, scope);
     const fl_time_us waited_us = server->now - client->login.call.since;
     const bool is_new = fl__loading_is_new(server) && fl__server_obstacle(server) == FL_OK;
     const bool is_final = users != NULL && !is_new;
     if (is_alone && server->confirmations->log.is_reading && waited_us < BRIEF_US)
         return FL__CONFIRM_WAIT;
-    if (refusal == REFUSAL_NONE && (scope == SCOPE_PUBLIC || is_final)) {
+    if (scope == SCOPE_NODE && refusal == REFUSAL_NONE && status.role == FL_LEADER &&
+        fl__server_obstacle(server) == FL_OK)
+        return wait_or_fail(client); /* Its majority may be only far away, or busy. */
+    if (refusal == REFUSAL_NONE && (scope == SCOPE_PUBLIC || (is_final && scope != SCOPE_NODE))) {
         client->login.is_admitted_alone = true;
         return FL__CONFIRM_PROCEED;
     }
@@ -399,6 +429,18 @@ static bool waits_for_files(struct fl__client *client, const struct call *call)
            fl__file_login_may_lag(server, name, password) && !fl__login_fits(server, name, password);
 }
 
+/* Whether the call's password, or that of the client's login, is refused only until the log has agreed on it. */
+static bool is_before_agreement(struct fl__client *client, const struct call *call)
+{
+    struct fl__bytes name, password;
+    char hash[FL__SHA256_TEXT_SIZE];
+    if (!is_login(call->command) || !find_credentials(call, &name, &password))
+        return awaits_agreement(client);
+    fl__sha256_text(password, hash);
+    return fl__bytes_equal(name, fl__bytes_of(FL__ACL_DEFAULT)) &&
+           !fl__login_fits(client->server, name, password) && fl__file_login_is_awaited(client->server, hash);
+}
+
 enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct fl__command *command,
                                        const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -415,12 +457,17 @@ enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct f
     if (!login->is_confirmed)
         check_login(client);
     const enum scope scope = scope_of(client, call);
-    const bool needs_own_barrier = scope == SCOPE_NODE || find_refusal(client, call) != REFUSAL_NONE ||
+    const bool needs_own_barrier = runs_administrative(client, command) ||
+                                   find_refusal(client, call) != REFUSAL_NONE ||
                                    (is_login(call->command) && find_credentials(call, &name, &password));
     if (login->is_confirmed && !needs_own_barrier)
         return FL__CONFIRM_PROCEED;
-    if (has_passed(server, login->call.barrier))
+    if (has_passed(server, login->call.barrier) && !is_before_agreement(client, call))
         return FL__CONFIRM_PROCEED;
+    if (has_passed(server, login->call.barrier)) {
+        enlist(client);
+        return wait_or_fail(client);
+    }
     if (client->depth > 0)
         return FL__CONFIRM_WAIT;
     if (!fl__loading_allows(server, call->command) || !fl__drain_allows(client, call->command))
@@ -444,6 +491,7 @@ enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct f
 void fl__confirm_call_end(struct fl__client *client, bool is_started)
 {
     client->server->logins->log_users = NULL;
+    client->server->logins->admits_own_file = false;
     if (!is_started || client->login.call.since == 0)
         return;
     client->login.call.barrier = 0;
@@ -514,7 +562,14 @@ void fl__confirm_complain(struct fl__client *client, const struct fl__command *c
         complain_of_keys(client, command, cause);
         return;
     }
-    if (!server->loading->has_loaded && server->logins->log_users == NULL && refusal != REFUSAL_ANONYMOUS)
+    if (scope == SCOPE_NODE && refusal == REFUSAL_NONE && server->logins->log_users != NULL)
+        fl__error(
+            &client->out, FL__CODE_UNCONFIRMED,
+            "%s cannot confirm '%s' with a majority%s%s; not done. To change this node without a quorum, "
+            "restart it with the option; to stop it, send SIGTERM",
+            server->settings.name, command->name, cause[0] != '\0' ? ": " : "", cause);
+    else if (!server->loading->has_loaded && server->logins->log_users == NULL &&
+             refusal != REFUSAL_ANONYMOUS)
         fl__error(&client->out, FL__CODE_LOADING, "%s has not read yet which %s; safe to retry",
                   server->settings.name,
                   refusal == REFUSAL_LEVEL ? "level the cluster has" : "users there are");

@@ -9,10 +9,10 @@
 #include "server/session/log_users.h"
 
 #include "admin/monitor/jobs.h"
+#include "admin/state/admin.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/apply/apply.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/rights.h"
 #include "keyspace/store/store.h"
@@ -40,7 +40,7 @@ static bool apply_call(struct fl__log_users *log, const struct fl__payload_reade
     const struct fl__sender sender = {.name = reader->sender.name, .born = reader->sender.born};
     const size_t head_size = fl__payload_sender_size(&sender);
     const size_t size = head_size + fl__payload_command_size(reader->args, reader->arg_count);
-    const struct fl__context context = {.level = FL__ACL_LEVEL, .index = index};
+    const struct fl__context context = {.level = log->level, .index = index};
     char *data = malloc(size);
     if (data == NULL)
         return false;
@@ -58,14 +58,34 @@ static bool changes_users(const struct fl__payload_reader *reader)
     return command != NULL && fl__login_is_changed_by(command);
 }
 
+/* The first entry of a level, and the first after a restore, change passwords without a call. */
+static void follow_era(struct fl_server *server, const struct fl_log_line *line)
+{
+    struct fl__log_users *log = &server->confirmations->log;
+    struct fl__context context = {.index = line->index, .time_us = line->wall_us};
+    uint64_t restored_us;
+    fl__admin_entry_era(fl__admin_of(server->node), line->index, &context.level, &restored_us);
+    const bool is_restored = restored_us > log->restored_us;
+    if (context.level == log->level && !is_restored)
+        return;
+    log->level = context.level;
+    if (is_restored)
+        context.restored_us = log->restored_us = restored_us;
+    if (context.time_us == 0) /* Without a date, every overlap would seem to run. */
+        context.time_us = server->io->vtable->wall_clock_us(server->io);
+    log->has_failed |= fl__store_apply(log->store, &context, (struct fl__bytes){0}, NULL) == FL_ENOMEM;
+}
+
 static void on_entry(void *context, const struct fl_log_line *line)
 {
-    struct fl__log_users *log = context;
+    struct fl_server *server = context;
+    struct fl__log_users *log = &server->confirmations->log;
     const struct fl__bytes data = {line->data, line->size};
     struct fl__payload_reader reader = {0};
     struct fl__bytes key;
     uint64_t note;
     log->next = line->index + 1;
+    follow_era(server, line);
     if (line->is_skipped || line->is_fatal) /* Reading it might end the process. */
         return;
     if (line->kind != FL_ENTRY_COMMAND || data.size == 0 || fl__payload_check(data) != FL_OK)
@@ -82,7 +102,8 @@ static void on_entry(void *context, const struct fl_log_line *line)
 
 static void on_done(void *context, int result)
 {
-    struct fl__log_users *log = context;
+    struct fl_server *server = context;
+    struct fl__log_users *log = &server->confirmations->log;
     log->is_reading = false;
     if ((result == FL_EDAMAGED || result == FL_EIO) && log->next > log->snapshot)
         log->next++;
@@ -104,6 +125,8 @@ static bool begin(struct fl_server *server, const struct fl_node_status *status)
     *log = (struct fl__log_users){.store = fl__store_create(&fl__commands, 0),
                                   .next = status->applied + 1,
                                   .truncated = status->truncated_entries};
+    uint32_t level;
+    fl__admin_entry_era(fl__admin_of(server->node), status->applied, &level, &log->restored_us);
     log->has_failed = log->store == NULL || !fl__store_copy_users(log->store, server->users);
     return !log->has_failed;
 }
@@ -127,7 +150,7 @@ const struct fl__users *fl__log_users_get(struct fl_server *server, const struct
     while (log->next <= known.last && !log->is_reading && !log->has_failed) {
         const fl_index last = known.last - log->next < SCAN_ENTRIES ? known.last : log->next + SCAN_ENTRIES;
         log->is_reading = true;
-        if (fl_node_log(server->node, log->next, last, on_entry, on_done, log) != FL_OK) {
+        if (fl_node_log(server->node, log->next, last, on_entry, on_done, server) != FL_OK) {
             log->is_reading = false;
             return NULL;
         }

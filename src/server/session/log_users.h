@@ -16,8 +16,10 @@ struct fl_server;
 struct fl__log_users {
     struct fl__store *store; /* Has the users as of the entry before `next`, and no keys. NULL: none. */
     fl_index next;
-    fl_index snapshot;  /* The last entry of the node's newest snapshot. */
-    uint64_t truncated; /* fl_node_status.truncated_entries when the reading began. */
+    fl_index snapshot;    /* The last entry of the node's newest snapshot. */
+    uint64_t truncated;   /* fl_node_status.truncated_entries when the reading began. */
+    uint32_t level;       /* Of the entry before `next`; 0: none was read. */
+    uint64_t restored_us; /* Likewise, as in struct fl_entry; at first, of the last applied entry. */
     bool is_reading, has_failed;
 };
 

@@ -98,6 +98,7 @@ struct fl_server {
     struct fl__config *config;               /* config/setting.h */
     struct fl__drain *drain;                 /* admin/drain.c */
     struct fl__password_reset *resetting;    /* admin/password_reset.c */
+    struct fl__password_rotation *rotation;  /* admin/password_rotation.c */
     struct fl__client_pause *pause;          /* commands/control.h */
     struct fl__denials *denials;             /* commands/acl.c */
     struct fl__server_memory *memory;        /* commands/memory.c */

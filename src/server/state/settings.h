@@ -10,6 +10,7 @@
 #include "keyspace/usage/use_clock.h"
 
 #include "base/number.h"
+#include "server/state/local_values.h"
 
 #define FL__PASSWORD_SIZE_MAX 512
 #define FL__PERCENTILES_MAX 16
@@ -28,9 +29,8 @@ struct fl__server_settings {
     char peer[FL_ADDRESS_MAX], web[FL_ADDRESS_MAX];
     char advertise[FL_ADDRESS_MAX]; /* The peer address that the node tells the others; empty: `peer`. */
     char directory[1024];
-    char *config_file; /* NULL: there is none. */
-    char password[FL__PASSWORD_SIZE_MAX + 1];
-    size_t password_size; /* Bytes of any kind, zero among them; none: no password is asked for. */
+    char *config_file;             /* NULL: there is none. */
+    struct fl__local_values local; /* admin/password_rotation.c changes the password. */
 
     int64_t tracked_keys_max; /* tracking-table-max-keys; 0: only the table's memory is limited. */
 

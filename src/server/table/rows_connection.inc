@@ -48,6 +48,7 @@
                   "pubsub:pure-token=PUBSUB) username:string=USER? ip:port:string=ADDR? "
                   "ip:port:string=LADDR@6.2.0? yes/no:string=SKIPME?))"},
     {COMMAND("client|list", -2, LOCAL), .is_long = true, .local = fl__local_client_list,
+     .marks = FL__FOR_RESCUE,
      FLAGS(FL__ADMIN | FL__NOSCRIPT | FL__LOADING | FL__STALE, FL__OF_CONNECTION),
      .tips = "nondeterministic_output",
      ABOUT("connection", "2.4.0", "Describe the connections to this node, one per line",

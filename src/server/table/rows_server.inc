@@ -50,7 +50,7 @@
      FLAGS(0, 0),
      ABOUT("server", "2.0.0", "Read and change settings", "That of the subcommand")},
     {COMMAND("config|get", -3, LOCAL), .is_long = true, .local = fl__local_config_get,
-     .marks = FL__NEEDS_STORE,
+     .marks = FL__FOR_RESCUE | FL__NEEDS_STORE,
      FLAGS(FL__ADMIN | FL__NOSCRIPT | FL__LOADING | FL__STALE, 0),
      ABOUT("server", "2.0.0", "Show the settings whose names match glob patterns",
            "O(M * N) for M patterns and N settings"),

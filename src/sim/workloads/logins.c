@@ -119,7 +119,6 @@ static enum fl__password_state expect_secret(const struct fl__password_files *fi
 /* The members as bits, if all of them run, know the last step, and have nothing to propose. Otherwise 0. */
 static uint32_t find_settled_members(const struct fl__password_files *files)
 {
-    char hash[FL_PASSWORD_HASH_SIZE];
     struct fl_node_status leader = {0};
     const struct fl__life_node *nodes = files->life->nodes, *end = nodes + files->life->plan.count;
     uint32_t members = 0, count = 0;
@@ -128,7 +127,7 @@ static uint32_t find_settled_members(const struct fl__password_files *files)
             leader = fl__node_status_of(node);
     }
     for (const struct fl__life_node *node = nodes; node < end; node++) {
-        if (node->power != FL__POWER_ON || (node->server && !fl_server_settled_password(node->server, hash)))
+        if (node->power != FL__POWER_ON)
             continue;
         const struct fl_node_status status = fl__node_status_of(node);
         for (uint32_t k = 0; k < leader.peer_count; k++) {
