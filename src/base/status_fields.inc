@@ -294,18 +294,17 @@ VITAL(bool, evicts, "evicts", fl__policy_evicts(overview->eviction_policy))
 VITAL(uint64_t, evicted, "evicted", overview->evicted)
 VITAL(uint64_t, evictable, "evictable", overview->evictable)
 VITAL(uint64_t, users, "users", overview->users)
-/* The default user has the password of the node's file, if there is such a file. */
-VITAL(bool, has_file_password, "file_password", overview->has_file_password)
-/* Equal on nodes with the same leader, term and own password; useless for guessing it. Empty: not known. */
-VITAL(char[17], password_tag, "password_tag", overview->passwords.own_tag)
-/* The node has a password file; it refuses that file's password; CONFIG SET requirepass has replaced it. */
-VITAL(bool, has_password_file, "password_file", overview->passwords.has_file)
-VITAL(bool, is_password_refused, "password_refused", overview->passwords.is_file_refused)
-VITAL(bool, is_password_overridden, "password_overridden", overview->passwords.is_overridden)
-/* How many passwords ACL GETUSER default lists here, and the tags of the first twelve. Each tag follows a '-'
- * if the password ends with its overlap, otherwise a '+'. */
-VITAL(uint64_t, password_count, "password_count", overview->passwords.count)
-VITAL(char[205], password_tags, "password_tags", overview->passwords.tags)
+/* The default user has the password of the files; or it needs none, and this node has no file. */
+VITAL(bool, has_file_password, "file_password", overview->passwords.is_from_file)
+/* A client of this node needs a password to log in as the default user; that user has the flag nopass. */
+VITAL(bool, needs_password, "needs_password", overview->passwords.is_needed)
+VITAL(bool, has_nopass, "nopass", overview->passwords.has_nopass)
+/* One of its passwords is valid because a majority of the voters had it in their files. */
+VITAL(bool, has_agreed_password, "agreed_password", overview->passwords.has_agreed)
+/* How many of its passwords were added by ACL SETUSER, and are in the file of no connected member; and how many
+ * were replaced in the files, are still valid, and are in the file of no connected data node. */
+VITAL(uint64_t, spare_added_count, "spare_added_passwords", overview->passwords.spare_added_count)
+VITAL(uint64_t, spare_leaving_count, "spare_leaving_passwords", overview->passwords.spare_leaving_count)
 /* The date of the last good backup, and the limit for its age; 0: there is none. */
 VITAL(uint64_t, backup_date_s, "backup_date_s", overview->backup_date_s)
 VITAL(uint64_t, backup_max_age_s, "backup_max_age_s", overview->backup_max_age_s)
@@ -314,7 +313,8 @@ VITAL(uint64_t, backup_max_age_s, "backup_max_age_s", overview->backup_max_age_s
 #endif
 
 /* One element of "members": a member as this node sees it. The expressions also use `peer` (struct
- * fl_node_peer), `placement` (struct fl_member_placement), `loss` (struct fl__loss), `handshake` and `match`. */
+ * fl_node_peer), `placement` (struct fl_member_placement), `loss` (struct fl__loss), `handshake`, `match`,
+ * and `values` (struct fl__values_status). */
 #ifdef MEMBER
 #ifndef ONLY_SERVER
 MEMBER(char[FL_NAME_MAX], name, "name", peer->member.name)
@@ -395,6 +395,28 @@ WHEN(handshake != NULL)
 /* That handshake failed because the certificate of one side has expired. */
 WHEN(handshake != NULL)
     MEMBER(bool, is_handshake_expiry, "handshake_expiry", handshake->is_expiry)
+/* What this node's log says about the password in the member's file. The field is absent if the member's values
+ * are unknown, and in the status of a witness.
+ *
+ *     none      The member has no file.
+ *     agreed    Valid: a majority of the voters had it last.
+ *     leaving   Valid, but another password was agreed since.
+ *     added     Valid by ACL SETUSER.
+ *     held      Valid by the rules below FL__AGREEMENT_LEVEL.
+ *     invalid   It would become valid if a majority of the voters had it.
+ *     revoked   No file makes it valid. */
+WHEN(values->password != NULL)
+    MEMBER(char[12], password, "password_file", values->password)
+/* Within one status, members have the same number if their files have the same password. */
+WHEN(values->password_group != 0)
+    MEMBER(uint64_t, password_group, "password_group", values->password_group)
+/* The member's own options, if it has them; and whether they are the last options that the cluster has taken. */
+WHEN(values->policy != NULL)
+    MEMBER(char[24], policy, "maxmemory_policy", values->policy)
+WHEN(values->databases[0] != '\0')
+    MEMBER(char[48], databases, "maxmemory_databases", values->databases)
+WHEN(values->are_options_taken)
+    MEMBER(bool, are_options_taken, "options_taken", true)
 #endif
 #undef MEMBER
 #endif

@@ -93,9 +93,9 @@ static inline void make_embedded(struct fl__exam *exam, const char *state_kind)
         (void)snprintf(view->state_kind, sizeof view->state_kind, "%s", view->answers ? state_kind : "");
         view->waiting[0] = view->damage[0] = '\0'; /* These are the node's own words. */
         vitals->memory = vitals->memory_max = vitals->clients_max = vitals->clients_refused = 0;
-        vitals->backup_max_age_s = vitals->password_count = 0;
-        vitals->evicts = vitals->has_password_file = vitals->is_password_refused = false;
-        vitals->password_tag[0] = vitals->password_tags[0] = '\0';
+        vitals->backup_max_age_s = 0;
+        vitals->evicts = false;
+        memset(vitals->values, 0, sizeof vitals->values);
     }
 }
 

@@ -57,7 +57,12 @@ static int request_drain(struct fl__survey *survey, const struct fl__asker *aske
         fl__say_error(FL__CODE_NODE_REFUSED, "%s %s", name,
                       ends ? "does not accept clients again" : "cannot be drained");
     fl__say_fact("now", "%s", ask.problem.text);
-    fl__say_fact("do", "fairlead doctor%s", FL__REMEDY_OPTIONS(survey));
+    if (ask.problem.code == FL__REPLY_UNCONFIRMED)
+        fl__say_fact("do", "%s needs a quorum for that. %s", name,
+                     ends ? "A restart of the node ends its drain too"
+                          : "To take it out of service now, stop it: SIGTERM needs no quorum");
+    fl__say_fact(ask.problem.code == FL__REPLY_UNCONFIRMED ? "" : "do", "fairlead doctor%s",
+                 FL__REMEDY_OPTIONS(survey));
     return is_unknown ? FL__EXIT_UNKNOWN : FL__EXIT_REFUSED;
 }
 
@@ -137,6 +142,7 @@ const struct fl__verb fl__verb_drain = {
         "get their pending replies, and are then disconnected within a few seconds. They find another node "
         "as they do after a crash. The node stays a member of the cluster, and keeps replicating the log.\n\n"
         "An embedded node only gives up the leadership: its program sees the drain in fl_node_status(), and decides about its clients.\n\n"
-        "To end the drain, use --undo, or restart the node.\n\n"
+        "To end the drain, use --undo, or restart the node. A server without a quorum refuses both the drain and "
+        "--undo: stop or restart it instead.\n\n"
         "Exit: 0 done, 1 refused or timed out, 4 the node does not answer, 6 the outcome is unknown.",
 };

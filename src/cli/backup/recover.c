@@ -273,7 +273,7 @@ static void warn_of_redis_port(const struct fl__start *start)
     if (strcmp(fl__settings_text(settings, "tls-clients"), "required") != 0)
         tell("", "the commands below lack --tls-clients required: clients could connect without encryption");
     if (!fl__settings_given(settings, "password-file"))
-        tell("", "the commands below lack --password-file: clients might need no password");
+        tell("", "the commands below lack --password-file: no password of the old files would work");
 }
 
 /* The steps that give the cluster the members again that it had. */

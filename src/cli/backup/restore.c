@@ -182,15 +182,17 @@ static void say_other(const struct restoring *restoring, const struct fl_node_me
 static void say_next_steps(const struct restoring *restoring, const struct fl_server_contents *contents)
 {
     const bool is_alone = restoring->beginning.member_count == 1;
-    printf("  users  are those of %s: revoke again the passwords and permissions that were revoked "
-           "since\n"
-           "         if the password of that time is lost, start this node, and before the others:\n"
-           "         %s reset-password --dir %s --password-file FILE\n",
-           contents != NULL ? "the backup" : "that moment", restoring->start.program,
-           FL__SHELL_WORD(restoring->start.directory));
+    printf(
+        "  users  are those of %s: revoke again the passwords and permissions that were revoked "
+        "since\n"
+        "         if a password that ACL SETUSER had set is lost, start this node, and before the others:\n"
+        "         %s reset-password --dir %s --password-file FILE\n",
+        contents != NULL ? "the backup" : "that moment", restoring->start.program,
+        FL__SHELL_WORD(restoring->start.directory));
     if (fl__settings_text(&restoring->start.serve.settings, "password-file") == NULL)
         printf(
-            "  login  if the old nodes had a --password-file, give the new ones one too, or they may ask for no password\n");
+            "  login  if the old nodes had a --password-file, give the new ones one too, with any password:\n"
+            "         the copy asks for a password, and those of the old files no longer work\n");
     if (contents != NULL)
         fl__eviction_notice_print("  policy ", contents, &restoring->start.serve.settings);
     else

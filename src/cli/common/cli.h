@@ -146,12 +146,13 @@ enum fl__cli_code {
     FL__CODE_UNLISTED = 4039,           /* A node's --members lacks voters. */
     FL__CODE_BACKUP_OLD = 4040,         /* The last good backup is too old, or there is none. */
     FL__CODE_LEASES = 4041,             /* --reads lease is set, but is not in full effect. */
-    FL__CODE_PASSWORDS = 4042,          /* The nodes have different passwords of their own. */
+    FL__CODE_PASSWORDS = 4042,          /* The nodes have different password files. */
     FL__CODE_HUNG_DISK = 4043,          /* A write or sync does not end. */
     FL__CODE_RESTARTS = 4044,           /* A member restarts in a loop. */
     FL__CODE_LOG_MISMATCH = 4045,       /* Two logs have different histories. */
     FL__CODE_SPARE_PASSWORD = 4046,     /* A password is valid, and in no password file. */
     FL__CODE_REFUSED_PASSWORD = 4047,   /* The password of a file is not valid. */
+    FL__CODE_EVICTION_OPTIONS = 4048,   /* A node's eviction option differs from the cluster's setting. */
     FL__CODE_SUCCESSOR = 4050,          /* Nodes have stopped, because their cluster has a successor. */
     FL__CODE_TWO_CLUSTERS = 4051,       /* Two clusters of the same nodes both serve. */
     FL__CODE_RESTORED_WAITS = 4052,     /* A restored node does not serve beside another cluster. */

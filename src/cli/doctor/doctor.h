@@ -159,9 +159,12 @@ bool fl__rules_member_list_waits(const struct fl__view *view);
 
 /* ------------------------------------------------------------------------------ members (rules_members.c) */
 
-fl__cluster_rule fl__rules_passwords;
 fl__node_rule fl__rules_members_namesakes;
 fl__cluster_rule fl__rules_members_two_voters;
+
+/* ------------------------------------------------ files and options (rules_passwords.c, rules_eviction.c) */
+
+fl__cluster_rule fl__rules_passwords, fl__rules_eviction;
 
 /* ---------------------------------------------------------------------------------- zones (rules_zones.c) */
 

@@ -544,6 +544,7 @@ static const struct {
     {.of_cluster = fl__rules_backup_archive_gap},
     {.of_cluster = fl__rules_leases_agree},
     {.of_cluster = fl__rules_passwords},
+    {.of_cluster = fl__rules_eviction},
     {.of_node = fl__absence_restarts},
     {.of_node = fl__rules_members_namesakes},
     {.of_cluster = fl__rules_members_two_voters},

@@ -1,146 +1,217 @@
-/* rules_passwords.c - doctor's rules that compare the password files with each other, and with the passwords
- * that the nodes accept for the default user. base/status_fields.inc explains the tags. */
+/* rules_passwords.c - doctor's rules that compare the members' password files with each other, and with the
+ * passwords of the default user. base/status_fields.inc explains the words for a file's password. */
 #include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
+#include "cli/doctor/local_values.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#define TAG_SIZE 16
-
-static bool has_tags(const struct fl__survey *survey, const struct fl__view *view)
+/* The members whose file the informant describes with this word. */
+static uint32_t find_files(const struct fl__reported_values *values, const char *word)
 {
-    return view->answers && view->vitals.password_tag[0] != '\0' && !fl__survey_is_gone(survey, view);
+    uint32_t members = 0;
+    for (unsigned k = 0; k < values->survey->count; k++)
+        members |= (uint32_t)(strcmp(values->of[k].password, word) == 0) << k;
+    return members & values->known;
 }
 
-static void report_differences(const struct fl__survey *survey, struct fl__findings *out)
+/* The members that have the same password as the first of `members`, which must not be empty. */
+static uint32_t find_group(const struct fl__reported_values *values, uint32_t members)
 {
-    const struct fl__view *first = NULL;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (!has_tags(survey, view))
-            continue;
-        if (first == NULL)
-            first = view;
-        /* Tags of different terms have different keys. */
-        if (view->term != first->term || strcmp(view->vitals.password_tag, first->vitals.password_tag) == 0)
-            continue;
-        fl__finding_add(out, FL__WARNING, FL__CODE_PASSWORDS, "the nodes have different passwords");
-        fl__finding_say(out, "now", "the password of %s differs from that of %s", fl__view_name(view),
-                        fl__view_name(first));
+    const uint64_t number = values->of[__builtin_ctz(members)].password_group;
+    uint32_t group = 0;
+    for (unsigned k = 0; k < values->survey->count; k++)
+        group |= (uint32_t)(values->of[k].password_group == number) << k;
+    return group & members;
+}
+
+static uint32_t find_usable_files(const struct fl__reported_values *values)
+{
+    return values->known & ~find_files(values, "none") & ~find_files(values, "revoked");
+}
+
+/* ---------------------------------------------------------------------------------------- different files */
+
+/* The members whose file has the cluster's password. The password of a majority is about to be agreed. */
+static uint32_t find_current_files(const struct fl__reported_values *values)
+{
+    if (!values->has_level) {
+        const uint32_t held = find_files(values, "held");
+        return held != 0 && find_group(values, held) == held ? held : 0;
     }
-    if (!fl__findings_include(out, FL__CODE_PASSWORDS, 0))
+    for (uint32_t left = find_usable_files(values); left != 0; left &= ~find_group(values, left)) {
+        if (fl__reported_values_is_majority(values, find_group(values, left)))
+            return find_group(values, left);
+    }
+    return find_files(values, "agreed");
+}
+
+static void say_leaving(const struct fl__reported_values *values, uint32_t group, struct fl__findings *out)
+{
+    const struct fl__member_names names = fl__reported_values_names(values, group);
+    const uint32_t data_nodes = group & ~values->witnesses;
+    fl__finding_say(out, "now", "%s %s a replaced password", names.text, names.has);
+    if (data_nodes != 0)
+        fl__finding_say(out, "",
+                        "that password stays valid while it is in the file of %s, and then for "
+                        "--password-overlap",
+                        fl__reported_values_names(values, data_nodes).text);
+    else
+        fl__finding_say(out, "", "that password ends after --password-overlap: a witness keeps none valid");
+}
+
+/* Describes members that share a password other than the cluster's. */
+static void say_group(const struct fl__reported_values *values, uint32_t group, struct fl__findings *out)
+{
+    const struct fl__member_names names = fl__reported_values_names(values, group);
+    if (group & find_files(values, "leaving")) {
+        say_leaving(values, group, out);
+    } else if (group & find_files(values, "added")) {
+        fl__finding_say(out, "now", "%s %s a password that is valid because ACL SETUSER has added it",
+                        names.text, names.has);
+        fl__reported_values_say_when(values, group, "the change to that password", out);
+    } else if (group & find_files(values, "invalid")) {
+        fl__finding_say(out, "now", "%s %s a password that the cluster has not agreed on", names.text,
+                        names.has);
+        fl__reported_values_say_when(values, group, "that password", out);
+    } else {
+        fl__finding_say(out, "now", "%s %s one of the valid passwords", names.text, names.has);
+    }
+}
+
+static void report_differences(const struct fl__reported_values *values, struct fl__findings *out)
+{
+    const uint32_t usable = find_usable_files(values), without = find_files(values, "none");
+    const uint32_t current = find_current_files(values);
+    if (usable == 0 || (without == 0 && usable == current))
         return;
-    fl__finding_say(out, "then", "an old password stays valid as long as one file has it");
+    const bool are_alike = without == 0 && find_group(values, usable) == usable;
+    if (are_alike && (usable & find_files(values, "added")))
+        return; /* Below the level, no password is agreed. This one is valid all the same. */
+    fl__finding_add(out, FL__WARNING, FL__CODE_PASSWORDS, "%s",
+                    are_alike ? "the password of a file is not the cluster's"
+                              : "the nodes have different password files");
+    struct fl__member_names names = fl__reported_values_names(values, current);
+    if (current != 0)
+        fl__finding_say(out, "now", "%s %s the cluster's password", names.text, names.has);
+    for (uint32_t left = usable & ~current; left != 0; left &= ~find_group(values, left))
+        say_group(values, find_group(values, left), out);
+    names = fl__reported_values_names(values, without);
+    if (without != 0)
+        fl__finding_say(out, "now", "%s %s no password file, and so no vote on the password", names.text,
+                        names.has);
+    fl__reported_values_say_unknown(values, out);
     fl__finding_say(out, "do",
-                    "put the same password into the --password-file of all nodes; they need no restart. "
-                    "Where CONFIG SET requirepass has changed it, set it back in the same way");
+                    "put the same password into the --password-file of all nodes, including witnesses. "
+                    "A node reads a changed file without a restart");
 }
 
-static void report_refused_files(const struct fl__survey *survey, struct fl__findings *out)
+static void report_revoked_files(const struct fl__reported_values *values, struct fl__findings *out)
 {
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (!view->answers || !view->ready || !view->vitals.is_password_refused ||
-            fl__survey_is_gone(survey, view))
-            continue;
-        fl__finding_add(out, FL__WARNING, FL__CODE_REFUSED_PASSWORD,
-                        "the password in a password file is not valid");
-        fl__finding_say(out, "now", "%s ignores its file, because of %s", fl__view_name(view),
-                        view->vitals.is_password_overridden
-                            ? "CONFIG SET requirepass"
-                            : "a revocation by ACL SETUSER or reset-password");
-    }
-    if (!fl__findings_include(out, FL__CODE_REFUSED_PASSWORD, 0))
+    const uint32_t revoked = find_files(values, "revoked");
+    const struct fl__member_names names = fl__reported_values_names(values, revoked);
+    if (revoked == 0)
         return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_REFUSED_PASSWORD,
+                    "the password in a password file is not valid");
+    fl__finding_say(out, "now", "%s %s a password that ACL SETUSER or reset-password has revoked", names.text,
+                    names.has);
+    fl__finding_say(out, "then", "it stays revoked, even if all files have it");
     fl__finding_say(out, "do",
                     "write a valid password to the file. Or, if the file's password is safe, add it: "
                     "ACL SETUSER default '>PASSWORD'");
 }
 
-/* Whether a file has the password, or an earlier node than `view` accepts it too. */
-static bool is_accounted_for(const struct fl__survey *survey, const struct fl__view *view, const char *tag)
+/* ---------------------------------------------------------------------------------- passwords in no file */
+
+static bool has_files(const struct fl__reported_values *values)
 {
-    for (const struct fl__view *other = survey->views; other < survey->views + survey->count; other++) {
-        if (!has_tags(survey, other))
-            continue;
-        if (!other->vitals.is_password_overridden && strcmp(other->vitals.password_tag, tag) == 0)
+    return find_files(values, "none") != values->known;
+}
+
+/* Whether a member runs whose file is unknown, and may have any password. */
+static bool has_unseen_file(const struct fl__reported_values *values)
+{
+    for (unsigned k = 0; k < values->survey->count; k++)
+        if ((values->unknown >> k & 1) && values->survey->views[k].is_up)
             return true;
-        if (other < view && other->ready && strstr(other->vitals.password_tags, tag) != NULL)
-            return true;
-    }
     return false;
 }
 
-/* Reports the passwords with this sign that no file has. Returns their number. */
-static unsigned report_spare(const struct fl__survey *survey, char sign, enum fl__gravity gravity,
-                             struct fl__findings *out)
+static void report_added(const struct fl__reported_values *values, struct fl__findings *out)
 {
-    unsigned count = 0;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        const char *tags = view->vitals.password_tags;
-        if (!has_tags(survey, view) || !view->ready || view->term != survey->views[survey->leader].term)
-            continue;
-        for (size_t k = 0; k < strlen(tags) / (1 + TAG_SIZE); k++) {
-            char tag[TAG_SIZE + 1] = "";
-            memcpy(tag, tags + k * (1 + TAG_SIZE) + 1, TAG_SIZE);
-            if (tags[k * (1 + TAG_SIZE)] != sign || is_accounted_for(survey, view, tag))
-                continue;
-            if (count++ == 0)
-                fl__finding_add(out, gravity, FL__CODE_SPARE_PASSWORD, "%s",
-                                sign == '+' ? "a valid password is in no password file"
-                                            : "a replaced password is still valid");
-            fl__finding_say(out, "now",
-                            "no file of an answering node has password %zu of the %" PRIu64
-                            " that ACL GETUSER default lists on %s",
-                            k + 1, view->vitals.password_count, fl__view_name(view));
-        }
-    }
-    return count;
+    const uint64_t count = values->informant->vitals.spare_added_count;
+    if (count == 0)
+        return;
+    fl__finding_add(out, has_files(values) && !has_unseen_file(values) ? FL__WARNING : FL__HINT,
+                    FL__CODE_SPARE_PASSWORD, "a valid password is in no password file");
+    fl__finding_say(out, "now",
+                    "no file has %" PRIu64 " of the passwords that were added to the user default", count);
+    fl__reported_values_say_unknown(values, out);
+    fl__finding_say(out, "then",
+                    "an added password stays valid until it is revoked, whatever the files have");
+    fl__finding_say(
+        out, "do",
+        "if clients are to use it, write it to the --password-file of all nodes. Otherwise revoke "
+        "it: ACL SETUSER default '<PASSWORD', or '!HASH' with a hash from ACL GETUSER default");
 }
 
-/* Reports the first node that accepts more passwords than it has tags for. */
-static void report_untagged(const struct fl__survey *survey, struct fl__findings *out)
+static void report_leaving(const struct fl__reported_values *values, struct fl__findings *out)
 {
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        const uint64_t count = view->vitals.password_count;
-        const uint64_t tag_count = strlen(view->vitals.password_tags) / (1 + TAG_SIZE);
-        if (!has_tags(survey, view) || !view->ready)
-            continue;
-        if (count > tag_count) {
-            fl__finding_add(out, FL__WARNING, FL__CODE_SPARE_PASSWORD,
-                            "more passwords are valid than doctor can compare with the files");
-            fl__finding_say(out, "now",
-                            "the last %" PRIu64 " of the %" PRIu64
-                            " that ACL GETUSER default lists on %s are unchecked",
-                            count - tag_count, count, fl__view_name(view));
-            fl__finding_say(out, "do", "revoke those that no client needs: ACL SETUSER default '!HASH'");
-            return;
-        }
-        if (count == 0 && view->vitals.has_password_file && !view->vitals.is_password_refused) {
-            fl__finding_add(out, FL__WARNING, FL__CODE_SPARE_PASSWORD,
-                            "the user default needs no password, despite a password file");
-            fl__finding_say(out, "now", "ACL GETUSER default shows nopass on %s", fl__view_name(view));
-            fl__finding_say(out, "do", "require the file's password: ACL SETUSER default '>PASSWORD'");
-            return;
-        }
-    }
+    const uint64_t count = values->informant->vitals.spare_leaving_count;
+    if (count == 0 || has_unseen_file(values))
+        return;
+    fl__finding_add(out, FL__HINT, FL__CODE_SPARE_PASSWORD, "a replaced password is still valid");
+    fl__finding_say(out, "now",
+                    "no file of a data node has %" PRIu64 " of the passwords that files had earlier", count);
+    fl__reported_values_say_unknown(values, out);
+    fl__finding_say(out, "then", "%s",
+                    values->has_level
+                        ? "it ends by itself after --password-overlap, unless it is the last valid password"
+                        : "it may stay valid until --password-overlap after `fairlead upgrade finish`");
+}
+
+static void report_dropped_files(const struct fl__reported_values *values, struct fl__findings *out)
+{
+    if (has_files(values) || has_unseen_file(values) || !values->informant->vitals.has_agreed_password)
+        return;
+    fl__finding_add(out, FL__HINT, FL__CODE_SPARE_PASSWORD, "no node has a password file any more");
+    fl__finding_say(out, "now", "the cluster keeps the password that the files had");
+    fl__reported_values_say_unknown(values, out);
+    fl__finding_say(out, "do",
+                    "give the nodes their --password-file again. Or, to remove the password: "
+                    "ACL SETUSER default nopass");
+}
+
+static void report_nopass(const struct fl__reported_values *values, struct fl__findings *out)
+{
+    const struct fl__member_names names =
+        fl__reported_values_names(values, values->known & ~find_files(values, "none"));
+    if (!has_files(values))
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_SPARE_PASSWORD,
+                    "the user default needs no password, despite a password file");
+    fl__finding_say(out, "now", "ACL GETUSER default shows nopass, and %s %s a password file", names.text,
+                    names.has);
+    fl__finding_say(out, "then", "nopass stays, whatever the files have");
+    fl__finding_say(out, "do",
+                    "require the file's password: ACL SETUSER default '>PASSWORD'. Or start the nodes "
+                    "without --password-file");
 }
 
 void fl__rules_passwords(const struct fl__exam *exam, struct fl__findings *out)
 {
-    const struct fl__survey *survey = &exam->survey;
-    bool has_files = false;
-    report_differences(survey, out);
-    report_refused_files(survey, out);
-    if (survey->leader >= survey->count)
+    struct fl__reported_values values;
+    if (!fl__reported_values_find(&exam->survey, &values))
         return;
-    for (unsigned k = 0; k < survey->count; k++)
-        has_files |= survey->views[k].answers && survey->views[k].vitals.has_password_file;
-    if (report_spare(survey, '+', has_files ? FL__WARNING : FL__HINT, out) > 0)
-        fl__finding_say(
-            out, "do",
-            "if clients are to use it, write it to the --password-file of all nodes. Otherwise revoke it: "
-            "ACL SETUSER default '<PASSWORD', or '!HASH'");
-    if (report_spare(survey, '-', FL__HINT, out) > 0)
-        fl__finding_say(out, "then", "it ends by itself after --password-overlap");
-    report_untagged(survey, out);
+    if (values.informant->vitals.has_nopass) {
+        report_nopass(&values, out);
+        return;
+    }
+    report_differences(&values, out);
+    report_revoked_files(&values, out);
+    report_added(&values, out);
+    report_leaving(&values, out);
+    report_dropped_files(&values, out);
 }

@@ -299,11 +299,13 @@ const struct fl_explanation fl__finding_pages[] = {
      "Or the promises, which last half an election timeout, end before the next heartbeat is answered.",
      "Restart the voters one at a time, all with the same --reads and --election-timeout. `fairlead doctor` "
      "names a timeout that is long enough. Complete the upgrade: `fairlead upgrade check`."},
-    {FL__CODE_PASSWORDS, "warning", "the nodes have different passwords",
-     "A password stays valid as long as the password file of one running node has it.",
-     "A change of the password has not reached all files. Or CONFIG SET requirepass has changed it on one node.",
-     "Give all nodes the same password in their --password-file. They read it without a restart. "
-     "Undo a CONFIG SET requirepass with another one, or restart that node."},
+    {FL__CODE_PASSWORDS, "warning", "the nodes have different password files",
+     "The password of a file takes effect when a majority of the voters runs with it. A replaced password stays "
+     "valid while the file of a running data node has it. A node without a file asks for the cluster's password.",
+     "A change of the password has not reached all files, or a node was started with a wrong file or with none. "
+     "Or an upgrade is not finished.",
+     "Give all nodes, including witnesses, the same password in their --password-file. They read a changed file "
+     "without a restart."},
     {FL__CODE_HUNG_DISK, "problem", "a disk hangs",
      "A write or sync has made no progress for eight election timeouts, and for four times as long as the last "
      "sync took. The node runs, but stores no entries and casts no votes. It continues when the disk does.",
@@ -323,17 +325,23 @@ const struct fl_explanation fl__finding_pages[] = {
      "`fairlead log --diff` shows where the logs part. Save the data of the node, then replace it "
      "(docs/server/disks.md)."},
     {FL__CODE_SPARE_PASSWORD, "warning", "a valid password is in no password file",
-     "The user default has a password that is in the file of no answering node. This is only a hint if the password "
-     "ends by itself after --password-overlap, or if no node has a file.",
-     "ACL SETUSER, reset-password or CONFIG SET requirepass has set it, or a backup had it. Or a file had it "
-     "before it got a revoked password.",
+     "The user default has a password that is in the file of no connected member, or it has nopass despite a file. "
+     "This is only a hint if the password ends by itself after --password-overlap, or if no node has a file.",
+     "ACL SETUSER, reset-password or CONFIG SET requirepass has set it, or a backup had it. Or a change of the files "
+     "was begun with ACL SETUSER, and then given up. Or the nodes were started without their files.",
      "If clients are to use it, write it to all password files. Otherwise revoke it with ACL SETUSER default "
      "'<PASSWORD', or with '!HASH' and a hash from ACL GETUSER default."},
     {FL__CODE_REFUSED_PASSWORD, "warning", "the password in a password file is not valid",
-     "The node ignores its file. Jobs and joining nodes that use the same password cannot log in.",
+     "The cluster ignores that file. Jobs that use the same password cannot log in.",
      "The password was revoked, and the file is stale or was rolled back. Or the cluster cannot rule that out, because "
-     "it does not know all revoked passwords. Or CONFIG SET requirepass has replaced it.",
+     "it does not know all revoked passwords.",
      "Write a valid password to the file. Or, if the file's password is safe, add it with ACL SETUSER default '>PASSWORD'."},
+    {FL__CODE_EVICTION_OPTIONS, "warning", "an eviction option is not in effect",
+     "--maxmemory-policy and --maxmemory-databases take effect together, when a majority of the voters runs with the "
+     "same values. Until then a node whose option says noeviction starts no eviction. This is only a hint if CONFIG "
+     "SET has overridden the option.",
+     "A change has not reached a majority, or a learner has options of its own. Or an upgrade is not finished.",
+     "Give all nodes, including witnesses, the same options, and restart the changed ones one at a time."},
     {FL__CODE_SUCCESSOR, "problem", "the cluster has a successor",
      "The node neither votes nor serves, also after a restart. Its data is untouched.",
      "`fairlead recover` has made a new cluster of another member. That member said so when this node started.",

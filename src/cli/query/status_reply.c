@@ -158,6 +158,15 @@ static void note_connection(const struct member *member, struct fl__vitals *own,
     own->differs |= (uint32_t)(member->diverged > 0) << k;
 }
 
+static void note_values(const struct member *member, struct fl__member_values *out)
+{
+    memcpy(out->password, member->password, sizeof out->password);
+    out->password_group = member->password_group;
+    memcpy(out->policy, member->policy, sizeof out->policy);
+    memcpy(out->databases, member->databases, sizeof out->databases);
+    out->are_options_taken = member->are_options_taken;
+}
+
 /* Who votes: the latest leader knows, and of the others each may be behind. */
 static void note_vote(const struct member *member, struct fl__view *view, uint64_t leads_term)
 {
@@ -275,6 +284,7 @@ static void note_member(const struct member *member, struct fl__survey *survey, 
     if (leads || view->level_listed == 0)
         view->level_listed = member->level_known;
     note_connection(member, &own->vitals, (unsigned)(view - survey->views));
+    note_values(member, &own->vitals.values[view - survey->views]);
     if (leads || own->last > 0 || view->kind[0] == '\0') /* An empty node knows only its options. */
         note_vote(member, view, leads ? own->term : 0);
     note_loss(member, view, &own->vitals);

@@ -35,6 +35,14 @@ struct fl__link_fault {
     char last_break[128];
 };
 
+/* What a node knows of a member's password file and eviction options: see base/status_fields.inc. */
+struct fl__member_values {
+    char password[12]; /* Empty: the node knows none of these values. */
+    uint64_t password_group;
+    char policy[24], databases[48]; /* Empty: the member has no such option. */
+    bool are_options_taken;
+};
+
 /* Declares the member for one row of base/status_fields.inc. */
 #define FL__STATUS_FIELD(type, member, key, value) __typeof__(type) member;
 
@@ -48,8 +56,9 @@ struct fl__vitals {
     uint32_t silent;             /* Those of them from which it has heard nothing for too long. */
     uint32_t open_ports, blocked_ports;     /* The views to whose Redis port it can, or cannot, connect. */
     uint64_t round_trip_us[FL_MEMBERS_MAX]; /* To the views; 0: not measured. */
-    struct fl__link_fault faults[FL_MEMBERS_MAX]; /* With the views. */
-    uint64_t members;                             /* A hash of the members that it knows. */
+    struct fl__link_fault faults[FL_MEMBERS_MAX];    /* With the views. */
+    struct fl__member_values values[FL_MEMBERS_MAX]; /* Of the views. */
+    uint64_t members;                                /* A hash of the members that it knows. */
     /* From its events of the last minutes, if it was asked. */
     unsigned elections, slow_disks, quorums_lost;
     uint64_t led_us; /* If it leads, and was asked for its events: for how long it has led. */

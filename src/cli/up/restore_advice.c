@@ -53,18 +53,26 @@ void fl__restore_advice_say_occupied(const struct up *up, unsigned count, const 
     fl__say_fact("", "%s", fresh);
 }
 
-/* A password from a file is valid only while a running member has that file. So the copy does not inherit it,
- * and this note does not depend on the source. */
-void fl__restore_advice_print_login(const struct up *up)
+void fl__restore_advice_say_closed(const struct up *up)
 {
-    const bool has_password = up->asker.password != NULL || fl__problem_is_denial(&up->refusal);
-    if (!fl__settings_given(&up->call->settings, "restore") || has_password)
-        return;
-    /* A node's certificate passes the test write even if ACL SETUSER has set a password. */
-    const bool has_certificate = up->asker.keys != NULL;
-    fflush(stdout);
-    fprintf(
-        stderr,
-        "note: this copy %s for no password, even if its source did. For one, restore with -- --password-file FILE\n",
-        has_certificate ? "may ask" : "asks");
+    const char *source = fl__settings_text(&up->call->settings, "restore");
+    fl__say_error(FL__CODE_NODE_REFUSED, "the source of %s asked for a password, so its copy needs one too",
+                  source);
+    fl__say_fact("now", "no copy was left in %s", up->cluster.shown);
+    fl__say_fact(
+        "do",
+        "write a password of your choice to a file, and repeat this command with: %s--password-file FILE",
+        up->call->rest != NULL ? "" : "-- ");
+}
+
+void fl__restore_advice_say_revoked(const struct up *up)
+{
+    const struct fl__cluster *cluster = &up->cluster;
+    const char *name = cluster->nodes[0].name, *file = up->asker.password_file;
+    fl__say_error(FL__CODE_NODE_REFUSED, "the source has revoked the password in --password-file");
+    fl__say_fact("now", "%s keeps running, but the other nodes cannot join it with that password", name);
+    fl__say_fact("do", "write another password to the file. Or make this one the only valid password:");
+    fl__say_fact("", "%s reset-password --dir %s/%s --password-file %s", up->call->program, cluster->word,
+                 name, FL__SHELL_WORD(file != NULL ? file : "FILE"));
+    fl__say_fact("then", "%s up --dir %s", up->call->program, cluster->word);
 }

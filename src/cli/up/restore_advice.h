@@ -8,7 +8,9 @@ struct up;
 /* Prints the error for a --dir that has a cluster already. The first remedy restores `count` nodes beside
  * that cluster. The second one is the command `fresh`, which deletes the cluster. */
 void fl__restore_advice_say_occupied(const struct up *up, unsigned count, const char *fresh);
-/* Prints a note if the restored cluster has accepted the test write without a password, also with --quiet. */
-void fl__restore_advice_print_login(const struct up *up);
+/* Prints the error for a copy that asks for a password, while its nodes have no password file. */
+void fl__restore_advice_say_closed(const struct up *up);
+/* Prints the error for a password file whose password the source has revoked. The first node runs. */
+void fl__restore_advice_say_revoked(const struct up *up);
 
 #endif

@@ -26,7 +26,6 @@
 #include "cli/query/request.h"
 #include "cli/serve/memory_room.h"
 #include "cli/serve/serve.h"
-#include "cli/up/login_advice.h"
 #include "cli/up/ports.h"
 #include "cli/up/resize.h"
 #include "cli/up/restore_advice.h"
@@ -319,12 +318,6 @@ static int say_not_ready(struct up *up, const char *what)
 /* One that cannot start is reported. If the others are a majority, they go on without it. */
 static int lose_node(struct up *up, unsigned node)
 {
-    if (up->is_lost[node] && fl__login_advice_for_joining(up->call, &up->cluster, &up->survey, &up->asker)) {
-        for (unsigned i = 0; i < up->cluster.count; i++)
-            up->was_running[i] |= !up->is_lost[i];
-        stop_what_was_started(up);
-        return FL__EXIT_REFUSED;
-    }
     int code = fl__process_say_died(&up->cluster, node, "exited during startup");
     up->has_died[node] = up->cluster.is_founded && fl__process_running(&up->cluster) > up->cluster.count / 2;
     if (up->has_died[node])
@@ -472,6 +465,40 @@ static bool begin_with_backup(struct up *up)
     return fl__cluster_save(cluster);
 }
 
+/* The first node is its own majority, and agrees on the password of its file. The others need that to join. */
+static int wait_for_password(struct up *up)
+{
+    int code = wait_for_leader(up);
+    while (code == FL__EXIT_OK && strcmp(up->survey.views[0].vitals.values[0].password, "invalid") == 0) {
+        fl__pause(POLL_PAUSE);
+        code = look(up, "the restored node has not agreed on its password");
+    }
+    return code;
+}
+
+/* A restore ends the passwords of the source's files, and leaves the copy closed. Only the running node can
+ * tell whether the source was closed, because the entries of an archive may have changed that. */
+static int check_restored_login(struct up *up)
+{
+    const struct fl__vitals *first = &up->survey.views[0].vitals;
+    const int code = wait_for_password(up);
+    if (code != FL__EXIT_OK)
+        return code;
+    if (first->needs_password && strcmp(first->values[0].password, "none") == 0) {
+        stop_what_was_started(up);
+        (void)fl__cluster_wipe(&up->cluster);
+        fl__restore_advice_say_closed(up);
+        return FL__EXIT_REFUSED;
+    }
+    const bool joins_by_password =
+        first->needs_password && up->cluster.count > 1 && !up->cluster.is_encrypted;
+    if (joins_by_password && strcmp(first->values[0].password, "revoked") == 0) {
+        fl__restore_advice_say_revoked(up);
+        return FL__EXIT_REFUSED;
+    }
+    return FL__EXIT_OK;
+}
+
 /* The state file is written before the first process, and after each: what runs can always be found again. A
  * new cluster whose ports are taken leaves nothing behind. */
 static int start_all(struct up *up)
@@ -498,7 +525,9 @@ static int start_all(struct up *up)
     int code = start_some(up, false);
     if (code == FL__EXIT_OK && !fl__cluster_asker(cluster, &up->asker)) /* Now there is an authority. */
         code = FL__EXIT_REFUSED;
-    if (code == FL__EXIT_OK && lost > 0)
+    if (code == FL__EXIT_OK && fl__settings_given(&up->call->settings, "restore"))
+        code = check_restored_login(up);
+    else if (code == FL__EXIT_OK && lost > 0)
         code = wait_for_leader(up);
     up->is_complete = true;
     return code == FL__EXIT_OK && lost > 0 ? start_some(up, true) : code;
@@ -725,7 +754,10 @@ const struct fl__verb fl__verb_up = {
         "With --witness there is also the node w, which votes and stores the log, but serves no clients. It has "
         "the ports BASE+81 and BASE+82. With N but without --witness, an existing witness is removed.\n\n"
         "The options after -- are given to each node: fairlead up -- --election-timeout 200\n\n"
-        "The cluster keeps these options until others are given; `fairlead up --` alone removes them.\n\n"
+        "The cluster keeps these options until others are given; `fairlead up --` alone removes them. "
+        "Dropping --password-file does not remove the password: ACL SETUSER default nopass does.\n\n"
+        "If the source of --restore asked for a password, the copy needs `-- --password-file FILE`. The file may "
+        "have any password that the source has not revoked.\n\n"
         "The nodes share the memory of the machine. Together they may use 80 % of it, so each of three nodes "
         "gets --maxmemory 26%. (`fairlead config` shows 80 %, which is for a single node.) A ulimit "
         "applies to each node alone, and is not divided. To set another "

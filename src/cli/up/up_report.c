@@ -6,7 +6,6 @@
 #include "cli/doctor/fatal.h"
 #include "cli/query/survey.h"
 #include "cli/show/status.h"
-#include "cli/up/restore_advice.h"
 #include "cli/up/serve_options.h"
 #include "cli/up/up.h"
 #include "client/client.h"
@@ -14,7 +13,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #define HINT_WIDTH 35 /* Of the left one of two hints in a line. */
 
@@ -122,10 +120,19 @@ static void print_hints(const struct up *up)
                cluster->count, (cluster->count - 1) / 2, cluster->count - 1);
 }
 
-/* The password that `up` knows is not that of the user default any more: users belong to the data. */
+/* `up` does not know the password of the user default: users belong to the data. */
 static void print_login(const struct up *up)
 {
     const char *dir = FL__DIR_OPTION(&up->call->settings);
+    if (up->refusal.cause == FL__CAUSE_NOAUTH && up->asker.password == NULL) {
+        printf(
+            "  note   there was no test write: the cluster keeps its password, also without --password-file.\n"
+            "         To log in: %s cli%s --password-file FILE\n"
+            "         To remove the password, send there: ACL SETUSER default nopass\n"
+            "         If the password is lost: %s reset-password%s --password-file FILE\n",
+            up->call->program, dir, up->call->program, dir);
+        return;
+    }
     printf("  note   there was no test write: the user default has %s now.\n"
            "         To log in: %s cli%s --user NAME --password-file FILE\n"
            "         If the password is lost: %s reset-password%s --password-file FILE\n",
@@ -136,19 +143,16 @@ static void print_login(const struct up *up)
 /* An option that has not changed does not undo CONFIG SET, so keys may be evicted against the option. */
 static void warn_of_other_policy(const struct up *up)
 {
-    struct fl__command_line serve;
     if (up->survey.leader >= up->survey.count)
         return;
-    const char *policy = up->survey.views[up->survey.leader].vitals.policy;
-    const bool is_read = fl__cluster_read_options(&serve, up->cluster.serve_count, up->cluster.serve);
-    const char *option = is_read ? fl__settings_text(&serve.settings, "maxmemory-policy") : NULL;
-    if (option != NULL && policy[0] != '\0' && strcasecmp(option, policy) != 0)
+    const struct fl__vitals *leader = &up->survey.views[up->survey.leader].vitals;
+    const struct fl__member_values *own = &leader->values[up->survey.leader];
+    if (own->are_options_taken && own->policy[0] != '\0' && strcmp(own->policy, leader->policy) != 0)
         fprintf(stderr,
                 "warning: the cluster has maxmemory-policy %s, although the option says %s.\n"
                 "         An unchanged option does not undo CONFIG SET. To go back:\n"
                 "         %s cli --dir %s config set maxmemory-policy %s\n",
-                policy, option, up->call->program, up->cluster.word, option);
-    fl__settings_release(&serve.settings);
+                leader->policy, own->policy, up->call->program, up->cluster.word, own->policy);
 }
 
 /* A user who tries a destructive command on the new cluster would otherwise send it to the deployed one. */
@@ -168,7 +172,6 @@ void fl__up_print_ready(struct up *up)
     unsigned count = up->cluster.count, tenths = (unsigned)((fl__now() - up->begun + 50000) / 100000);
     warn_of_other_policy(up);
     warn_of_other_cluster(up);
-    fl__restore_advice_print_login(up);
     if (fl__settings_flag(&up->call->settings, "quiet"))
         return;
     fl__up_print_nodes(&up->survey);

@@ -7,8 +7,8 @@
 #include "keyspace/keyspace.h"
 #include "keyspace/store/cluster_settings.h"
 #include "keyspace/store/store.h"
-#include "server/monitor/password_status.h"
 #include "server/monitor/stats.h"
+#include "server/monitor/values_status.h"
 #include "server/state/figures.h"
 #include "server/state/loading.h"
 #include "server/state/server.h"
@@ -135,7 +135,7 @@ void fl__overview_take(struct fl_server *server, struct fl__overview *out)
     out->common.is_drained = server->availability.is_drained;
     out->clients_left = server->availability.clients_left;
     out->users = server->users->count;
-    fl__password_status_fill(server, out);
+    fl__values_status_fill(server, out);
     out->common.is_stopping = server->stopping;
     out->common.node.ready &= !server->stopping;
     describe_start(server, out);

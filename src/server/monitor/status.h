@@ -10,6 +10,7 @@
 #include "admin/monitor/overview.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/database.h"
+#include "server/monitor/values_status.h"
 #include "server/state/availability.h"
 #include "server/state/tls_faults.h"
 
@@ -41,12 +42,8 @@ struct fl__overview {
     bool broken;              /* The keyspace cannot follow the log. */
     uint32_t users;           /* How many there are, as ACL USERS tells them. */
     bool web_has_https;
-    bool has_file_password; /* The default user has the password of this node's file, if it has one. */
-    struct {
-        bool has_file, is_file_refused, is_overridden;
-        uint32_t count;
-        char own_tag[17], tags[12 * 17 + 1];
-    } passwords;           /* password_status.h */
+    struct fl__password_status passwords;
+    struct fl__values_status values[FL_MEMBERS_MAX]; /* In the order of common.node.peers. */
     uint32_t clients_left; /* Of a drained node: those who are still to be sent away. */
     char loading[96];      /* What it does before it can serve; empty: it is ready to. */
     char unlisted[512];    /* See fl_server_set_unlisted(). */

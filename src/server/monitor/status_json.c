@@ -12,6 +12,7 @@ static void add_to_member(struct fl__reply *out, const void *context, const stru
     const struct fl__overview *overview = context;
     const struct fl__failed_handshake *handshake =
         peer->up || peer->self ? NULL : fl__tls_faults_handshake(&overview->tls_faults, peer->member.address);
+    const struct fl__values_status *values = &overview->values[peer - overview->common.node.peers];
 #define WHEN if
 #define MEMBER FL__STATUS_WRITE
 #include "base/status_fields.inc"

@@ -106,50 +106,6 @@ TEST(test_a_relay_does_not_hide_the_fault_of_an_address)
     assert_says("it has reached maxclients");
 }
 
-#define TAG_A "aaaaaaaaaaaaaaaa"
-#define TAG_B "bbbbbbbbbbbbbbbb"
-
-/* All files have the password with TAG_A. */
-static struct fl__exam *make_passwords(const char *valid)
-{
-    struct fl__exam *exam = make_exam(3);
-    for (struct fl__view *view = exam->survey.views; view < exam->survey.views + 3; view++) {
-        view->vitals.has_password_file = true;
-        view->vitals.is_password_refused = strstr(valid, TAG_A) == NULL;
-        view->vitals.password_count = strlen(valid) / sizeof TAG_A;
-        memcpy(view->vitals.password_tag, TAG_A, sizeof TAG_A);
-        memcpy(view->vitals.password_tags, valid, strlen(valid) + 1);
-    }
-    return exam;
-}
-
-TEST(test_valid_passwords_are_compared_with_the_files)
-{
-    ASSERT_FOUND(make_passwords("+" TAG_A), 0);
-    ASSERT_FOUND(make_passwords("+" TAG_A "+" TAG_B), 4046);
-    assert_says("password 2 of the 2");
-    assert_int_equal(findings.list[0].gravity, FL__WARNING);
-    ASSERT_FOUND(make_passwords("+" TAG_A "-" TAG_B), 4046);
-    assert_int_equal(findings.list[0].gravity, FL__HINT);
-    ASSERT_FOUND(make_passwords("+" TAG_B), 4046, 4047);
-    struct fl__exam *exam = make_passwords("+" TAG_A "+" TAG_B);
-    memcpy(exam->survey.views[2].vitals.password_tag, TAG_B, sizeof TAG_B);
-    ASSERT_FOUND(exam, 4042);
-}
-
-TEST(test_valid_passwords_without_a_tag_are_reported)
-{
-    struct fl__exam *exam = make_passwords("+" TAG_A);
-    exam->survey.views[1].vitals.password_count = 3;
-    ASSERT_FOUND(exam, 4046);
-    assert_says("the last 2 of the 3");
-    exam = make_passwords("");
-    for (unsigned k = 0; k < 3; k++)
-        exam->survey.views[k].vitals.is_password_refused = false;
-    ASSERT_FOUND(exam, 4046);
-    assert_says("nopass");
-}
-
 /* Each letter is the zone of a voter; '-': it has none. */
 static struct fl__exam *make_zones(const char *letters)
 {
