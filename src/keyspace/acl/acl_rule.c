@@ -294,7 +294,8 @@ static bool revoke_all(struct fl__user *user, const struct fl__text_list *hashes
     struct fl__bytes text;
     char mark;
     for (size_t at = 0; fl__text_list_next(hashes, &at, &mark, &text);) {
-        if (mark == FL__FILE_REVOKED)
+        /* Only the marks of the records are kinds. In the list of passwords, they are standings. */
+        if (hashes == &user->file_records && mark == FL__FILE_REVOKED)
             continue;
         if (!revoke_one(user, text.data))
             return false;
