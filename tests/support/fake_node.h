@@ -22,6 +22,12 @@ struct world_change {
     void *context;
 };
 
+/* What a member tells of its files and options. */
+struct world_values {
+    char data[80];
+    size_t size; /* 0: nothing. */
+};
+
 struct fl_node {
     struct world *world;
     struct fl_machine machine;
@@ -62,6 +68,9 @@ struct fl_node {
     int refuse_snapshot; /* What fl_node_ask_snapshot() returns. */
     int refuse_change;   /* What fl_node_change() returns. */
     enum fl_eligibility eligibility[FL_MEMBERS_MAX]; /* Of each of the status' peers. */
+    struct world_values values[FL_MEMBERS_MAX];      /* Likewise. The server sets its own. */
+    uint64_t restored_us;                            /* Of the entries from `restored_at` on. */
+    fl_index restored_at;
     struct world_change change;
     bool is_drained, steps_aside, listens;
     uint64_t catch_up_rate, scrub_rate;

@@ -25,6 +25,42 @@ void fl__node_enable_client_probes(struct fl_node *node)
     (void)node;
 }
 
+void fl__node_set_local_values(struct fl_node *node, const char *data, size_t size)
+{
+    assert_true(size <= sizeof node->values[0].data);
+    memcpy(node->values[0].data, data, size);
+    node->values[0].size = size;
+}
+
+size_t fl__node_local_values(struct fl_node *node, fl_id member, const char **data)
+{
+    for (uint32_t k = 0; k < node->status.peer_count; k++) {
+        const struct fl_node_peer *peer = &node->status.peers[k];
+        *data = node->values[k].data;
+        if (peer->member.id == member && (peer->self || peer->up))
+            return node->values[k].size;
+    }
+    return 0;
+}
+
+bool fl__node_is_majority(const struct fl_node *node, const fl_id *members, uint32_t count)
+{
+    uint32_t voters = 0, counted = 0;
+    for (uint32_t k = 0; k < node->status.peer_count; k++) {
+        const struct fl_node_peer *peer = &node->status.peers[k];
+        voters += peer->voter;
+        for (uint32_t at = 0; at < count; at++)
+            counted += peer->voter && peer->member.id == members[at];
+    }
+    return counted > voters / 2;
+}
+
+void fl__node_entry_era(const struct fl_node *node, fl_index index, uint32_t *level, uint64_t *restored_us)
+{
+    *level = node->status.level;
+    *restored_us = index >= node->restored_at ? node->restored_us : 0;
+}
+
 void fl__node_set_reading(struct fl_node *node, bool is_reading)
 {
     node->is_reading = is_reading;

@@ -429,6 +429,7 @@ static inline void node_apply_data(struct fl_node *node, const void *data, size_
         .data = data != NULL ? entry->data : NULL,
         .size = size,
         .level = node->status.level,
+        .restored_us = node->restored_us,
     };
     node->in_callback = true;
     node->machine.apply(node->machine.state, &applied, request);

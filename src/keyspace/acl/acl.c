@@ -10,6 +10,7 @@
 
 /* What a user, or a selector, counts beside its texts: at least what it takes as a line of text. */
 #define USER_SIZE 96
+#define PASSWORD_MARK_SIZE 8 /* Likewise, the word after a password of the files. */
 
 static void release_selector(struct fl__selector *selector)
 {
@@ -97,6 +98,8 @@ size_t fl__user_size(const struct fl__user *user)
 {
     size_t size = USER_SIZE + user->name.size + user->passwords.size + user->file_records.size +
                   user->file_holders.size;
+    if (user->password_changes > 0)
+        size += (size_t)user->passwords.count * PASSWORD_MARK_SIZE;
     for (uint32_t k = 0; k < user->selector_count; k++) {
         const struct fl__selector *selector = &user->selectors[k];
         size += USER_SIZE + selector->keys.size + selector->channels.size + selector->rules.size;

@@ -192,9 +192,13 @@ static bool take_rule(struct fl__bytes *rest, struct fl__bytes *rule)
 static const char *add_beside_files(struct fl__user *user, struct fl__bytes rule)
 {
     char marked[1 + FL__SHA256_TEXT_SIZE + sizeof FL__RULE_KEEPS_FILE];
+    const bool needs_no_password =
+        user->needs_no_password; /* The files' passwords may stand beside nopass. */
     memcpy(marked, rule.data, rule.size);
     memcpy(marked + rule.size, FL__RULE_KEEPS_FILE, sizeof FL__RULE_KEEPS_FILE);
-    return fl__user_set(user, (struct fl__bytes){marked, sizeof marked - 1});
+    const char *error = fl__user_set(user, (struct fl__bytes){marked, sizeof marked - 1});
+    user->needs_no_password = needs_no_password;
+    return error;
 }
 
 /* Reads the words of file_passwords.h. `before` is the rule before this one. False: the rule is none. */

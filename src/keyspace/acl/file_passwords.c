@@ -121,7 +121,8 @@ bool fl__user_apply_file_rule(struct fl__user *user, const struct fl__file_rule 
     return true;
 }
 
-/* Lists the passwords whose overlap runs, and takes the dates from all records. */
+/* Lists the passwords whose overlap runs in place of their records, and takes the dates from the other records.
+ * So the user does not grow beyond its limit. */
 static bool convert_dates(struct fl__user *user, int64_t date_s)
 {
     struct fl__text_list dated = user->file_records;
@@ -130,11 +131,11 @@ static bool convert_dates(struct fl__user *user, int64_t date_s)
     bool is_whole = true;
     user->file_records = (struct fl__text_list){0};
     for (size_t at = 0; is_whole && fl__file_records_next(&dated, &at, &record);) {
-        if (fl__file_record_is_in_overlap(&record, date_s))
-            is_whole = list_as_leaving(user, record.hash);
+        const bool is_in_overlap = fl__file_record_is_in_overlap(&record, date_s);
         record.until_s = 0;
-        is_whole = is_whole && fl__text_list_add(&user->file_records, (char)record.kind,
-                                                 fl__file_record_print(&record, text));
+        is_whole = is_in_overlap ? list_as_leaving(user, record.hash)
+                                 : fl__text_list_add(&user->file_records, (char)record.kind,
+                                                     fl__file_record_print(&record, text));
     }
     fl__text_list_release(&dated);
     return is_whole;

@@ -162,10 +162,15 @@ void fl__acl_setuser(struct fl__call *call)
     is_good = is_good && leaves_somebody(call, user);
     if (is_good)
         store->broken = !fl__users_put(&store->users, user);
-    if (!is_good || store->broken)
+    if (!is_good || store->broken) {
         fl__user_destroy(user);
-    else
-        fl__reply_ok(call->reply);
+        return;
+    }
+    /* The entry may stand for a CONFIG SET requirepass, whose other settings wait for it. */
+    if (user == store->users.plain && store->reader.kind == FL__PAYLOAD_COMMAND &&
+        store->listener.settings != NULL)
+        store->listener.settings(store->listener.owner);
+    fl__reply_ok(call->reply);
 }
 
 void fl__acl_deluser(struct fl__call *call)

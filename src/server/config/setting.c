@@ -622,7 +622,7 @@ static bool changes_password(const struct fl_server *server, struct fl__bytes va
 }
 
 /* NULL, or why requirepass cannot get the value. */
-static const char *check_password(struct fl__client *client, struct fl__bytes value, uint32_t arg_count)
+static const char *check_password(struct fl__client *client, struct fl__bytes value)
 {
     const struct fl_server *server = client->server;
     if (!changes_password(server, value))
@@ -631,8 +631,8 @@ static const char *check_password(struct fl__client *client, struct fl__bytes va
         return "a password has at most 512 bytes";
     if (value.size == 0 && !fl_address_is_loopback(server->settings.listen))
         return "this node listens off loopback: without a password everybody could read and write everything";
-    if (client->in_exec || arg_count > 4)
-        return "the password changes on all nodes: set it in a call of its own, outside a transaction";
+    if (client->in_exec)
+        return "the password cannot be set in a transaction; send the call by itself";
     return NULL;
 }
 
@@ -641,6 +641,8 @@ static const char *check_value(struct fl__client *client, uint32_t setting, stru
 {
     const struct setting *row = &settings[setting];
     int64_t number;
+    if (is_password(setting))
+        return check_password(client, value);
     if (row->applied == cap_clients && parse_number(row, value, 0, &number) == NULL &&
         exceeds_open_files(client->server, number))
         return "ulimit -n (LimitNOFILE=) must be 512 above maxclients: raise it, and restart this node";
@@ -684,15 +686,17 @@ static bool split_pairs(struct fl__client *client, const struct fl__bytes *args,
                                    (int)(name.size < 128 ? name.size : 128), name.data);
             return false;
         }
-        const char *why = found[setting]         ? "duplicate parameter"
-                          : is_password(setting) ? check_password(client, args[k + 1], arg_count)
-                                                 : check_value(client, setting, args[k + 1]);
+        const char *why = found[setting] ? "duplicate parameter" : check_value(client, setting, args[k + 1]);
         if (why != NULL) {
             refuse(reply, setting, why);
             return false;
         }
         found[setting] = true;
         add_pair(client->server, setting, args + k, parts);
+        if (parts->password != NULL && parts->logged_count > 2) { /* Two entries are not all or nothing. */
+            refuse(reply, setting, "the password and a setting of the cluster need a call each");
+            return false;
+        }
     }
     return true;
 }
@@ -730,7 +734,8 @@ void fl__setting_on_cluster_change(void *context)
 
 /* The node's own pairs stay out of the log. They wait with the call, as the local
  * commands of a transaction do. */
-static void send_entry(struct fl__client *client, struct fl__reply *reply, const struct parts *parts)
+static void send_entry(struct fl__client *client, struct fl__reply *reply, const struct parts *parts,
+                       const struct fl__bytes *args, uint32_t arg_count)
 {
     const struct fl__command *command = fl__command_look_up(&fl__commands, parts->own, parts->own_count);
     struct fl__hole *own = malloc(sizeof *own + fl__args_size(parts->own, parts->own_count));
@@ -743,7 +748,7 @@ static void send_entry(struct fl__client *client, struct fl__reply *reply, const
     for (uint32_t k = 2; k < parts->logged_count; k += 2)
         fl__shared_settings_withdraw(client->server, fl__cluster_settings_find(parts->logged[k]));
     client->deferred = true;
-    fl__dispatch_write(client, command, parts->logged, parts->logged_count);
+    fl__dispatch_write(client, command, args, arg_count);
     if (client->last == NULL || client->last->answered) {
         free(own);
         return;
@@ -768,13 +773,14 @@ static void propose(struct fl__client *client, struct fl__reply *reply, const st
             : parts->level == FL__EVICTION_LEVEL ? "eviction begins"
                                                  : "settings of the cluster begin");
     } else {
-        send_entry(client, reply, parts);
+        send_entry(client, reply, parts, parts->logged, parts->logged_count);
     }
 }
 
 /* Sends ACL SETUSER default, with `resetpass` and the password, or with `nopass` for an empty one. */
-static void set_password(struct fl__client *client, struct fl__reply *reply, struct fl__bytes password)
+static void set_password(struct fl__client *client, struct fl__reply *reply, const struct parts *parts)
 {
+    const struct fl__bytes password = *parts->password;
     char rule[1 + FL__SHA256_TEXT_SIZE] = "#";
     struct fl__bytes args[7] = {fl__bytes_of("ACL"),
                                 fl__bytes_of("SETUSER"),
@@ -799,11 +805,8 @@ static void set_password(struct fl__client *client, struct fl__reply *reply, str
     count = 3;
     for (size_t at = 0; fl__text_list_next(&rules, &at, &mark, &word);)
         args[count++] = word;
-    client->deferred = true;
-    fl__dispatch_write(client, client->last_command, args, count);
+    send_entry(client, reply, parts, args, count);
     fl__text_list_release(&rules);
-    if (client->last != NULL && !client->last->answered)
-        client->flight = FL__FLIGHT_ALONE;
 }
 
 void fl__local_config_set(struct fl__client *client, struct fl__reply *reply, const struct fl__bytes *args,
@@ -817,7 +820,7 @@ void fl__local_config_set(struct fl__client *client, struct fl__reply *reply, co
     if (!split_pairs(client, args, arg_count, &parts, reply))
         return;
     if (parts.password != NULL) {
-        set_password(client, reply, *parts.password);
+        set_password(client, reply, &parts);
         return;
     }
     if (parts.logged_count > 2) {

@@ -28,14 +28,15 @@ bool fl__file_login_find_agreement(const struct fl_server *server, const struct 
     return fl__user_takes_file_rule(server->users->plain, out);
 }
 
-bool fl__file_login_is_awaited(struct fl_server *server, const char *hash)
+bool fl__file_login_is_awaited(const struct fl_server *server, const char *hash)
 {
     struct fl_node_status status;
     struct fl__file_rule rule;
-    if (server->node == NULL || !fl__server_has_level(server, FL__AGREEMENT_LEVEL))
+    if (server->node == NULL)
         return false;
     fl_node_status(server->node, &status);
-    return fl__file_login_find_agreement(server, &status, &rule) && fl__sha256_text_equal(rule.hash, hash);
+    return status.level >= FL__AGREEMENT_LEVEL && fl__file_login_find_agreement(server, &status, &rule) &&
+           fl__sha256_text_equal(rule.hash, hash);
 }
 
 bool fl__file_login_may_lag(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password)

@@ -18,7 +18,7 @@ struct fl__own_file fl__file_login_own(const struct fl_server *server);
 bool fl__file_login_find_agreement(const struct fl_server *server, const struct fl_node_status *status,
                                    struct fl__file_rule *out);
 /* Whether this password is about to be agreed, so that a login with it must not be refused yet. */
-bool fl__file_login_is_awaited(struct fl_server *server, const char *hash);
+bool fl__file_login_is_awaited(const struct fl_server *server, const char *hash);
 /* Whether a wrong password for that user may be in files whose change the nodes have not seen yet. */
 bool fl__file_login_may_lag(const struct fl_server *server, struct fl__bytes name, struct fl__bytes password);
 /* Marks the prepared rules of ACL SETUSER for that user with what this node's file has. False: no memory. */

@@ -100,11 +100,11 @@ bool fl__local_values_find_majority(const struct fl_server *server, const struct
     return false;
 }
 
-bool fl__local_values_may_propose(struct fl_server *server, struct fl_node_status *status)
+bool fl__local_values_may_propose(const struct fl_server *server, struct fl_node_status *status)
 {
     if (server->node == NULL || server->stopping || server->options.node.is_witness ||
-        fl__server_obstacle(server) != FL_OK || !fl__server_has_level(server, FL__AGREEMENT_LEVEL))
+        fl__server_obstacle(server) != FL_OK)
         return false;
     fl_node_status(server->node, status);
-    return status->has_leader && status->ready && !status->is_leaving;
+    return status->level >= FL__AGREEMENT_LEVEL && status->has_leader && status->ready && !status->is_leaving;
 }

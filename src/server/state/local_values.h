@@ -33,6 +33,6 @@ bool fl__local_values_find_majority(const struct fl_server *server, const struct
                                     enum fl__local_value kind, struct fl__local_values *out);
 /* Whether this node may propose what a majority has: it has data, knows the cluster's present values, and
  * the cluster has the level. Fills in *status if it returns true. */
-bool fl__local_values_may_propose(struct fl_server *server, struct fl_node_status *status);
+bool fl__local_values_may_propose(const struct fl_server *server, struct fl_node_status *status);
 
 #endif

@@ -1,6 +1,9 @@
 /* acl_state_test.c - users as a part of the state: changed by entries, the same on each node and in each
  * picture of it; and entries checked by the rights that their user has where they stand. */
+#include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_file.h"
+#include "keyspace/acl/acl_text.h"
+#include "keyspace/acl/file_passwords.h"
 #include "keyspace/apply/apply.h"
 #include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
@@ -161,6 +164,83 @@ TEST(test_random_rules_about_holders_survive_a_snapshot)
         assert_true(fl__store_users(log.store)->plain->tracks_files);
         log_end(&log);
     }
+}
+
+/* No password is both valid and revoked, at most one is agreed, and the user fits into its line. */
+static void expect_sound_list(const struct fl__user *user)
+{
+    struct fl__file_record record;
+    struct fl__bytes hash;
+    struct fl__reply line;
+    uint32_t agreed_count = 0;
+    char mark;
+    for (size_t at = 0; fl__text_list_next(&user->passwords, &at, &mark, &hash);) {
+        agreed_count += mark == FL__PASSWORD_IS_AGREED;
+        assert_false(fl__file_records_find(&user->file_records, hash.data, &record) &&
+                     record.kind == FL__FILE_REVOKED);
+    }
+    assert_in_range(agreed_count, 0, 1);
+    assert_int_equal(user->file_holders.count, 0);
+    fl__reply_init(&line, 2, SIZE_MAX);
+    fl__user_print_line(user, &line);
+    assert_true(line.size <= fl__user_size(user));
+    fl__reply_release(&line);
+}
+
+TEST(test_random_rules_before_and_after_the_conversion_survive_a_snapshot)
+{
+    /* The first five are for the lower level. A form that ends with a colon gets the number of changes. */
+    static const char *const forms[][2] = {{"#", ":held:1"},
+                                           {"#", ":old:9999999999"},
+                                           {"#", ":old:7"},
+                                           {"nopass #", ":held:2"},
+                                           {"#", ":keep"},
+                                           {"#", ""},
+                                           {"!", ""},
+                                           {"resetpass #", ""},
+                                           {"nopass #", ":new:0"},
+                                           {"#", ":agreed:"},
+                                           {"#", ":agreed:"},
+                                           {"#", ":agreed:"},
+                                           {"!", ":leaving:"},
+                                           {"!", ":leaving:"},
+                                           {"!", ":leaving:"}};
+    char command[160];
+    uint32_t taken_count = 0;
+    for (unsigned seed = 1; seed <= 60; seed++) {
+        struct log log;
+        unsigned random = seed;
+        log_begin(&log);
+        for (unsigned step = 0; step < 50; step++) {
+            const bool has_level = step >= seed % 10;
+            const char *const *form = forms[has_level ? 5 + rand_r(&random) % 10 : rand_r(&random) % 7];
+            const bool has_number = form[1][0] != '\0' && form[1][strlen(form[1]) - 1] == ':';
+            const int size = snprintf(command, sizeof command, "acl setuser default %s%064d%s", form[0],
+                                      rand_r(&random) % (int)(4 + step / 4), form[1]);
+            if (has_number)
+                snprintf(command + size, sizeof command - (size_t)size, "%lld",
+                         (long long)fl__store_users(log.store)->plain->password_changes);
+            const char *reply = apply_as(&log, NULL, 0, FL__AGREEMENT_LEVEL - !has_level, command);
+            taken_count += has_number && reply[0] == '+';
+            expect_same_after_loading(log.store);
+            if (has_level)
+                expect_sound_list(fl__store_users(log.store)->plain);
+        }
+        log_end(&log);
+    }
+    assert_in_range(taken_count, 100, 3000);
+}
+
+TEST(test_below_their_level_the_rules_of_agreement_change_nothing)
+{
+    struct log log;
+    char command[160];
+    log_begin(&log);
+    snprintf(command, sizeof command, "acl setuser default #%064d:agreed:0", 1);
+    assert_non_null(strstr(apply_as(&log, NULL, 0, FL__AGREEMENT_LEVEL - 1, command), "64 characters"));
+    assert_true(fl__users_are_untouched(fl__store_users(log.store)));
+    assert_string_equal(apply_as(&log, NULL, 0, FL__AGREEMENT_LEVEL, command), "+OK\r\n");
+    log_end(&log);
 }
 
 TEST(test_a_picture_that_is_cut_or_changed_is_refused)

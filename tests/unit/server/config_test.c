@@ -1,4 +1,5 @@
 /* config_test.c - CONFIG: what a setting does, which are refused, and the file that REWRITE writes. */
+#include "keyspace/entry/levels.h"
 #include "server/config/setting.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
@@ -163,18 +164,26 @@ static void test_the_password_changes_while_the_node_runs(void **state)
 {
     (void)state;
     struct world *world = world_create();
+    world->node->status.level = FL__AGREEMENT_LEVEL;
     struct fl_io_stream *client = client_connect(world);
+    expect(client, "CONFIG GET requirepass", "*2\r\n$11\r\nrequirepass\r\n$0\r\n\r\n");
+    expect(client, "MULTI\r\nCONFIG SET requirepass \"\"\r\nEXEC", OK "+QUEUED\r\n*1\r\n" OK);
+    assert_int_equal(world->node->proposed, 0);
+    expect_part(client, "MULTI\r\nCONFIG SET requirepass secret\r\nEXEC", "in a transaction");
     expect(client, "CONFIG SET requirepass secret", OK);
     expect(client, "GET a", "$-1\r\n"); /* Who is in stays in. */
     struct fl_io_stream *other = client_connect(world);
     expect(other, "GET a", "-NOAUTH Authentication required.\r\n");
     expect(other, "AUTH wrong", "-WRONGPASS invalid username-password pair or user is disabled.\r\n");
     expect(other, "AUTH secret", OK);
-    expect(other, "CONFIG GET requirepass", "*2\r\n$11\r\nrequirepass\r\n$6\r\nsecret\r\n");
+    expect(other, "CONFIG GET requirepass", "*0\r\n");
+    client_send(other, "CONFIG GET *\r\n");
+    assert_null(strstr(client_take(other), "requirepass"));
     expect(other, "CONFIG SET requirepass \"\"", OK);
     struct fl_io_stream *third = client_connect(world);
     expect(third, "GET a", "$-1\r\n");
     snprintf(world->server->settings.listen, sizeof world->server->settings.listen, "0.0.0.0:7600");
+    expect(third, "CONFIG SET requirepass secret", OK);
     expect_part(third, "CONFIG SET requirepass \"\"", "this node listens off loopback");
     world_destroy(world);
 }
@@ -208,12 +217,9 @@ static void test_a_password_may_hold_any_byte(void **state)
 {
     (void)state;
     struct world *world = world_create();
+    world->node->status.level = FL__AGREEMENT_LEVEL;
     struct fl_io_stream *client = client_connect(world);
     expect(client, "CONFIG SET requirepass \"a\\x00b\"", OK);
-    client_send(client, "CONFIG GET requirepass\r\n");
-    assert_int_equal(client->output_size, 31);
-    assert_memory_equal(client->output + 22, "$3\r\na\0b\r\n", 9);
-    (void)client_take(client);
     struct fl_io_stream *other = client_connect(world);
     expect(other, "AUTH a", "-WRONGPASS invalid username-password pair or user is disabled.\r\n");
     expect(other, "AUTH \"a\\x00c\"", "-WRONGPASS invalid username-password pair or user is disabled.\r\n");
@@ -418,6 +424,7 @@ static void test_rewrite_replaces_what_changed_adds_the_rest_and_leaves_all_else
 {
     (void)state;
     struct world *world = world_with_file(old_file);
+    world->node->status.level = FL__AGREEMENT_LEVEL;
     struct fl_io_stream *client = client_connect(world);
     expect(client, "CONFIG SET timeout 60 reads stale hz 20 replica-priority 3 maxmemory 1mb requirepass x",
            OK);

@@ -440,6 +440,89 @@ TEST(test_without_a_quorum_operators_get_in_by_the_end_of_the_nodes_own_log)
     world_destroy(world);
 }
 
+/* The user may have been deleted through another node, so neither an old nor a new connection counts. */
+TEST(test_without_a_quorum_no_call_changes_the_node_or_watches_it)
+{
+    static const char *const calls[] = {
+        "CONFIG SET maxmemory 1\r\n",
+        "CONFIG SET requirepass mine\r\n",
+        "CONFIG SET reads stale\r\n",
+        "CONFIG SET notify-keyspace-events KEA\r\n",
+        "CONFIG REWRITE\r\n",
+        "CONFIG RESETSTAT\r\n",
+        "MONITOR\r\n",
+        "SHUTDOWN\r\n",
+        "CLIENT PAUSE 100000\r\n",
+        "CLIENT KILL TYPE normal\r\n",
+        "SLOWLOG RESET\r\n",
+        "ACL LOG RESET\r\n",
+        "FAIRLEAD DRAIN\r\n",
+        "FAIRLEAD FORWARD n2 DRAIN\r\n",
+        "MULTI\r\nCONFIG GET maxmemory\r\nCONFIG SET maxmemory 1\r\nEXEC\r\n"};
+    for (size_t k = 0; k < 4 * sizeof calls / sizeof *calls; k++) {
+        const bool was_confirmed = k & 1, leads = k & 2;
+        struct world *world = begin_lagging("old", FL_READS_LINEAR);
+        struct fl_node *node = world->node;
+        node->holds_reads = node->holds_logins = !was_confirmed;
+        struct fl_io_stream *client = log_in_provisionally(world, "AUTH old\r\n");
+        node->holds_reads = true;
+        lose_quorum(world);
+        node->status.role = leads ? FL_LEADER : FL_FOLLOWER;
+        client_send(client, calls[k / 4]);
+        world_wait(world, 5000000);
+        assert_non_null(strstr(client_take(client), "-CLUSTERDOWN n1 cannot confirm '"));
+        expect_nothing_done(world, "");
+        assert_false(node->is_drained || world->server->stopping || world->server->observer_count > 0);
+        world_destroy(world);
+    }
+}
+
+TEST(test_without_a_quorum_settings_and_clients_can_be_read_but_no_password)
+{
+    struct world *world = begin_lagging("old", FL_READS_LINEAR);
+    lose_quorum(world);
+    struct fl_io_stream *client = log_in_provisionally(world, "AUTH old\r\n");
+    expect(client, "CONFIG GET requirepass maxmemory", "*2\r\n$9\r\nmaxmemory\r\n$1\r\n0\r\n");
+    expect_part(client, "CLIENT LIST", "user=default");
+    world_destroy(world);
+}
+
+/* The node has missed the change to the password that its file has. */
+TEST(test_without_a_quorum_the_nodes_own_file_admits_only_public_commands)
+{
+    struct world *world = begin_lagging("new", FL_READS_STALE);
+    world->node->status.level = FL__AGREEMENT_LEVEL;
+    apply(world, "ACL SETUSER default >old");
+    lose_quorum(world);
+    for (size_t k = 0; k < sizeof guarded / sizeof *guarded; k++) {
+        struct fl_io_stream *client = log_in_provisionally(world, "AUTH new\r\n");
+        expect_part(client, "FAIRLEAD STATUS", "\"name\":\"n1\"");
+        client_send(client, guarded[k]);
+        world_wait(world, 5000000);
+        const char *reply = client_take(client);
+        assert_true(strstr(reply, "-CLUSTERDOWN") != NULL || (reply[0] == '\0' && !client_is_open(client)));
+        expect_nothing_done(world, reply);
+    }
+    world_destroy(world);
+}
+
+TEST(test_without_a_quorum_a_restore_in_the_log_has_ended_the_passwords_of_the_files)
+{
+    char line[160], hash[FL_PASSWORD_HASH_SIZE];
+    struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
+    world->node->status.level = FL__AGREEMENT_LEVEL;
+    lose_quorum(world);
+    fl_server_hash_password("old", hash);
+    snprintf(line, sizeof line, "ACL SETUSER default #%.64s:agreed:0", hash);
+    append(world, line);
+    expect_operator(world, "AUTH old\r\n");
+    append(world, "SET b 1");
+    world->node->restored_us = WORLD_WALL_US;
+    world->node->restored_at = world->node->log_count;
+    expect_stranger(world, "AUTH old\r\n");
+    world_destroy(world);
+}
+
 /* The member that executes the command may know of a revocation that this node lacks. */
 TEST(test_without_a_quorum_a_forwarded_command_says_how_much_of_the_log_has_admitted_it)
 {

@@ -4,7 +4,6 @@
 #include "keyspace/entry/upkeep_format.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/state.h"
-#include "server/config/shared_settings.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
 #include "support/test.h"
@@ -271,7 +270,7 @@ TEST(test_reads_of_a_client_with_no_touch_are_no_use)
 
 TEST(test_a_call_with_both_kinds_of_settings_is_all_or_nothing)
 {
-    static const char call[] = "CONFIG SET maxmemory 1mb maxmemory-policy allkeys-lru requirepass secret\r\n";
+    static const char call[] = "CONFIG SET maxmemory 1mb maxmemory-policy allkeys-lru\r\n";
     struct world *world = create_world();
     struct fl_io_stream *client = client_connect(world);
     world->node->holds_proposals = true;
@@ -285,7 +284,26 @@ TEST(test_a_call_with_both_kinds_of_settings_is_all_or_nothing)
     go_on(world);
     assert_int_equal(world->server->options.memory_max, 1 << 20);
     assert_int_equal(world->server->cluster->policy, FL__ALLKEYS_LRU);
-    assert_string_equal(world->server->settings.password, "secret");
+    world_destroy(world);
+}
+
+TEST(test_a_call_with_the_password_is_all_or_nothing)
+{
+    static const char call[] = "CONFIG SET maxmemory 1mb requirepass secret\r\n";
+    struct world *world = create_world();
+    world->node->status.level = FL__AGREEMENT_LEVEL;
+    struct fl_io_stream *client = client_connect(world);
+    expect_part(client, "CONFIG SET requirepass secret maxmemory-policy allkeys-lru", "need a call each");
+    world->node->holds_proposals = true;
+    client_send(client, call);
+    fail_proposal(world);
+    assert_non_null(strstr(client_take(client), "-CLUSTERDOWN"));
+    expect_setting(client, "maxmemory", "0");
+    client_send(client, call);
+    go_on(world);
+    expect_text(client, OK);
+    assert_int_equal(world->server->options.memory_max, 1 << 20);
+    expect_part(client_connect(world), "GET a", "-NOAUTH");
     world_destroy(world);
 }
 
@@ -376,69 +394,84 @@ TEST(test_a_request_is_given_up_after_a_minute)
     world_destroy(world);
 }
 
-TEST(test_a_login_that_is_not_confirmed_changes_nothing_on_other_nodes)
-{
-    struct world *world = create_world();
-    set_on_another_node(world, "maxmemory-policy", "allkeys-lru");
-    world->node->holds_logins = world->node->holds_reads = true;
-    struct fl_io_stream *client = client_connect(world);
-    client_send(client, "CONFIG SET notify-keyspace-events KEA\r\nCONFIG SET maxmemory 1\r\n");
-    for (uint32_t k = 0; k < 100 && strstr(client->output_size > 0 ? client->output : "", "-ERR") == NULL;
-         k++) {
-        if (node_find(world->node, ASK_READ) != NULL)
-            node_answer(world->node, ASK_READ, FL_EUNAVAILABLE);
-        world_wait(world, SECOND / 10);
-    }
-    assert_non_null(strstr(client_take(client), OK "-ERR CONFIG SET failed"));
-    assert_int_equal(world->server->options.memory_max, 0);
-    assert_int_equal(world->node->proposed, 0);
-    world->node->holds_reads = false;
-    world_destroy(world);
-}
+/* ------------------------------------------------------------------------------------------------ options */
 
-TEST(test_options_go_into_one_entry_after_the_start)
+static struct world *create_with_options(const char *policy, const char *databases)
 {
-    const struct fl_server_setting settings[] = {{"maxmemory-policy", "ALLKEYS-LFU"},
-                                                 {"maxmemory-databases", "2 1"}};
+    const struct fl_server_setting settings[] = {{"maxmemory-policy", policy},
+                                                 {"maxmemory-databases", databases}};
     struct fl_server_options options;
     world_options(&options);
-    options.settings = settings;
-    options.setting_count = 2;
+    options.settings = policy != NULL ? settings : settings + 1;
+    options.setting_count = (policy != NULL ? 1u : 0u) + (databases != NULL ? 1u : 0u);
     struct world *world = world_create_with(&options);
-    world->node->status.level = FL__EVICTION_LEVEL;
+    world->node->status.level = FL__AGREEMENT_LEVEL;
+    return world;
+}
+
+/* Another member now runs with these options. */
+static void restart_peer(struct world *world, unsigned peer, const char *policy, const char *databases)
+{
+    struct world *other = create_with_options(policy, databases);
+    world->node->values[peer] = other->node->values[0];
+    world_destroy(other);
+}
+
+TEST(test_options_take_effect_in_one_entry_when_most_voters_have_them)
+{
+    struct world *world = create_with_options("ALLKEYS-LFU", "2 1");
+    restart_peer(world, 1, "allkeys-lfu", NULL);
+    restart_peer(world, 2, NULL, NULL);
+    world_wait(world, 2 * SECOND);
+    restart_peer(world, 2, "allkeys-lfu", "1,2");
+    world->node->status.peers[2].voter = false;
+    world_wait(world, 2 * SECOND);
+    world->node->status.peers[2].voter = world->node->status.peers[2].member.is_witness = true;
+    world->node->status.level = FL__AGREEMENT_LEVEL - 1;
+    world_wait(world, 2 * SECOND);
+    assert_int_equal(world->node->proposed, 0);
+    world->node->status.level = FL__AGREEMENT_LEVEL;
     world_wait(world, 2 * SECOND);
     assert_int_equal(world->node->log_count, 1);
-    assert_string_equal(
-        last_entry(world),
-        "(options of a node) CONFIG SET maxmemory-policy allkeys-lfu maxmemory-databases 1,2");
+    assert_non_null(
+        strstr(last_entry(world), "CONFIG SET maxmemory-policy allkeys-lfu maxmemory-databases 1,2"));
     world_destroy(world);
 }
 
-/* Gives the node an option as if it had just started. */
-static void give_option(struct world *world, enum fl__cluster_setting setting, const char *value)
+TEST(test_unchanged_options_undo_no_config_set)
 {
-    fl__shared_settings_option(world->server, setting, fl__bytes_of(value));
+    struct world *world = create_with_options("allkeys-lru", "all");
+    struct fl_io_stream *client = client_connect(world);
+    restart_peer(world, 1, "allkeys-lru", "all");
+    world_wait(world, SECOND);
+    expect(client, "CONFIG SET maxmemory-policy volatile-ttl maxmemory-databases 1", OK);
+    restart_peer(world, 1, "allkeys-random", "all");
+    world_wait(world, SECOND);
+    restart_peer(world, 1, "allkeys-lru", "all");
+    world_wait(world, SECOND);
+    expect_setting(client, "maxmemory-policy", "volatile-ttl");
+    expect_setting(client, "maxmemory-databases", "1");
+    restart_peer(world, 1, "allkeys-random", "all");
+    restart_peer(world, 2, "allkeys-random", "all");
+    world_wait(world, SECOND);
+    expect_setting(client, "maxmemory-policy", "allkeys-random");
+    world_destroy(world);
 }
 
-TEST(test_a_node_evicts_nothing_until_its_options_are_in_the_log)
+TEST(test_a_node_evicts_nothing_until_the_options_of_a_majority_are_in_the_log)
 {
     static const struct {
-        enum fl__cluster_setting setting;
-        const char *value;
-        uint32_t level;
+        const char *policy, *databases;
         bool evicts;
-    } cases[] = {{FL__MAXMEMORY_POLICY, "noeviction", FL__OPTIONS_LEVEL, false},
-                 {FL__MAXMEMORY_POLICY, "noeviction", FL__OPTIONS_LEVEL - 1, false},
-                 {FL__MAXMEMORY_DATABASES, "1", FL__OPTIONS_LEVEL, false},
-                 {FL__MAXMEMORY_POLICY, "allkeys-lfu", FL__OPTIONS_LEVEL, true}};
+    } cases[] = {{"noeviction", NULL, false}, {NULL, "1", false}, {"allkeys-lfu", NULL, true}};
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
-        struct world *world = create_world();
-        world->node->status.level = cases[k].level;
+        struct world *world = create_with_options(NULL, NULL);
         (void)overfill(world);
-        give_option(world, cases[k].setting, cases[k].value);
+        restart_peer(world, 1, cases[k].policy, cases[k].databases);
+        restart_peer(world, 2, cases[k].policy, cases[k].databases);
         for (uint32_t failures = 0; failures < 5; failures++) {
             world_wait(world, SECOND);
-            assert_non_null(strstr(next_proposal(world), "(options of a node)"));
+            assert_non_null(strstr(next_proposal(world), "(options of"));
             fail_proposal(world);
         }
         go_on(world);
@@ -448,19 +481,17 @@ TEST(test_a_node_evicts_nothing_until_its_options_are_in_the_log)
     }
 }
 
-TEST(test_an_option_with_the_default_is_repeated_when_the_cluster_can_remember_it)
+TEST(test_a_node_whose_noeviction_awaits_its_majority_evicts_nothing)
 {
-    struct world *world = create_world();
-    struct fl_io_stream *client = client_connect(world);
-    give_option(world, FL__MAXMEMORY_DATABASES, "all");
-    world_wait(world, SECOND);
-    world->node->status.level = FL__OPTIONS_LEVEL;
-    world_wait(world, SECOND);
-    expect(client, "CONFIG SET maxmemory-databases 1", OK);
-    give_option(world, FL__MAXMEMORY_DATABASES, "all");
-    world_wait(world, SECOND);
-    expect_setting(client, "maxmemory-databases", "1");
-    world_destroy(world);
+    for (int evicts = 0; evicts < 2; evicts++) {
+        struct world *world = create_with_options(evicts ? "allkeys-lfu" : "noeviction", NULL);
+        (void)overfill(world);
+        go_on(world);
+        world_wait(world, 2 * SECOND);
+        assert_int_equal(world->server->cluster->policy, FL__ALLKEYS_LRU);
+        assert_int_equal(evicted_by(world) > 0, evicts);
+        world_destroy(world);
+    }
 }
 
 /* -------------------------------------------------------------------------------------------------- ticks */

@@ -117,17 +117,23 @@ TEST(test_who_was_deleted_and_made_anew_is_another_user)
     world_destroy(world);
 }
 
-TEST(test_the_password_file_counts_until_the_default_user_gets_another_password)
+TEST(test_requirepass_is_a_password_of_the_default_user_and_needs_the_right_to_set_users)
 {
     struct world *world = begin();
+    world->node->status.level = FL__AGREEMENT_LEVEL;
     struct fl_io_stream *admin = client_connect(world);
-    expect(admin, "CONFIG SET requirepass file", OK);
+    expect(admin, "ACL SETUSER ann on >pw +config", OK);
+    expect_part(log_in(world, "ann"), "CONFIG SET requirepass hers", "-NOPERM");
+    expect(admin, "CONFIG SET requirepass first", OK);
     struct fl_io_stream *client = client_connect(world);
     expect(client, "PING", ANONYMOUS);
-    expect(client, "AUTH file", OK);
-    expect(admin, "ACL SETUSER default >pw", OK);
+    expect(client, "AUTH first", OK);
+    expect(admin, "ACL SETUSER default >second", OK);
+    expect(client, "AUTH first", OK);
+    expect(admin, "CONFIG SET requirepass pw", OK);
     client = client_connect(world);
-    expect(client, "AUTH file", WRONG);
+    expect(client, "AUTH first", WRONG);
+    expect(client, "AUTH second", WRONG);
     expect(client, "AUTH pw", OK);
     expect(admin, "ACL SETUSER default nopass", OK);
     client = client_connect(world);
