@@ -224,6 +224,7 @@ static void read_state(const struct fl__frame *frame)
               standing.wants_comparison == again.wants_comparison && standing.space == again.space &&
               standing.receiving == again.receiving && standing.obstacle == again.obstacle &&
               strcmp(standing.zone, again.zone) == 0);
+    fl_assert(memcmp(&standing.local_values, &again.local_values, sizeof again.local_values) == 0);
     fl__buffer_release(&out);
 }
 

@@ -5,8 +5,8 @@
  *                           parentheses, and ends with the first one that closes.
  *
  * The words "password-file", "tracks-files" and "closed" are flags of the default user in acl.h. The records
- * of acl_file.h follow them, and then the user's list of passwords. From FL__AGREEMENT_LEVEL on, the flags end
- * with "changes:N", and the word "agreed" or "leaving" follows a password with that mark. */
+ * of acl_file.h follow them, and then the user's list of passwords. From FL__AGREEMENT_LEVEL on, the flags
+ * end with "changes:N", and the word "agreed" or "leaving" follows a password with that mark. */
 #include "keyspace/acl/acl_text.h"
 
 #include "base/text_list.h"

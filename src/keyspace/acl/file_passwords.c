@@ -121,8 +121,8 @@ bool fl__user_apply_file_rule(struct fl__user *user, const struct fl__file_rule 
     return true;
 }
 
-/* Lists the passwords whose overlap runs in place of their records, and takes the dates from the other records.
- * So the user does not grow beyond its limit. */
+/* Lists the passwords whose overlap runs in place of their records, and takes the dates from the other
+ * records. So the user does not grow beyond its limit. */
 static bool convert_dates(struct fl__user *user, int64_t date_s)
 {
     struct fl__text_list dated = user->file_records;

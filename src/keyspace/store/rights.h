@@ -23,8 +23,8 @@ FL_MUST_USE bool fl__store_copy_users(struct fl__store *store, const struct fl__
 void fl__store_set_own_file(struct fl__store *store, struct fl__own_file (*find)(const void *node),
                             const void *node);
 struct fl__own_file fl__store_own_file(const struct fl__store *store); /* Zeroed if the store was not told. */
-/* Before an entry from FL__AGREEMENT_LEVEL on: converts the default user's passwords if they need that. In the
- * first entry after a restore or a recovery, ends those of the files. See acl/file_passwords.h. */
+/* Before an entry from FL__AGREEMENT_LEVEL on: converts the default user's passwords if they need that. In
+ * the first entry after a restore or a recovery, ends those of the files. See acl/file_passwords.h. */
 void fl__store_begin_passwords(struct fl__store *store, bool is_restored);
 
 /* Whether the sender of the open entry may make a call. False: `reply` has the error. */

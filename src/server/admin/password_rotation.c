@@ -207,7 +207,8 @@ void fl__password_rotation_round(struct fl_server *server)
 
 /* --------------------------------------------------------------------------------------- this node's file */
 
-/* Whether the server has read the file while it was being written, and so has the first part of `password`. */
+/* Whether the server has read the file while it was being written, and so has the first part of
+ * `password`. */
 static bool has_first_part(const struct fl_server *server, struct fl__bytes password)
 {
     const struct fl__password_rotation *rotation = server->rotation;

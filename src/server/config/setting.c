@@ -701,7 +701,8 @@ static bool split_pairs(struct fl__client *client, const struct fl__bytes *args,
     return true;
 }
 
-/* Sets the checked pairs that need no entry. False: memory is short, and only the pairs before that one are set. */
+/* Sets the checked pairs that need no entry. False: memory is short, and only the pairs before that one are
+ * set. */
 static bool set_own(struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count,
                     struct fl__reply *reply)
 {

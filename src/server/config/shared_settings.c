@@ -1,5 +1,5 @@
-/* shared_settings.c - proposes the members' options and this node's requests as settings of the cluster, and follows the
- * changes of those settings: see shared_settings.h. */
+/* shared_settings.c - proposes the members' options and this node's requests as settings of the cluster,
+ * and follows the changes of those settings: see shared_settings.h. */
 #include "server/config/shared_settings.h"
 
 #include "keyspace/entry/levels.h"

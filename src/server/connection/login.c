@@ -253,6 +253,14 @@ void fl__login_check_proof(struct fl__client *client)
     client->parser.restricted &= !client->authenticated;
 }
 
+bool fl__login_still_fits(struct fl__client *client)
+{
+    if (client->login.admitted_changes == client->server->users->changes)
+        return true;
+    fl__login_check_proof(client);
+    return client->authenticated;
+}
+
 void fl__login_log_out(struct fl__client *client)
 {
     struct fl__login *login = &client->login;

@@ -47,6 +47,7 @@ struct fl__login {
     /* The latest call was allowed without a barrier, by users that may be out of date. So it must show
      * nothing of other members. */
     bool is_admitted_alone;
+    uint64_t admitted_changes; /* The store's `changes` of users when a call was last admitted so. */
     struct {
         uint64_t barrier; /* The read barrier that the stalled call waits for; 0: none. */
         fl_time_us since; /* 0: no call waits. */
@@ -94,6 +95,9 @@ bool fl__login_admits_joiner(const struct fl_server *server, const char *hash);
 void fl__login_log_out(struct fl__client *client); /* It is the default user again. */
 /* Sets client->authenticated, and which user the client is, by its proof and the present users. */
 void fl__login_check_proof(struct fl__client *client);
+/* For a stale read that was admitted without a barrier, and runs only now: whether the entries that the node
+ * has applied since leave the login valid. Otherwise the read might show what came after a revocation. */
+bool fl__login_still_fits(struct fl__client *client);
 /* Before each call: from the level that allows it, entries of a certificate's user count only while that user
  * is on. */
 void fl__login_mark_sender(struct fl__client *client);
@@ -116,7 +120,8 @@ bool fl__login_may_change(const struct fl_server *server);       /* The log has 
 FL_MUST_USE bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *args,
                                          uint32_t arg_count, struct fl__text_list *out,
                                          struct fl__reply *error);
-/* The server has another store: tells it of the password file, and forgets who clients were in the last one. */
+/* The server has another store: tells it of the password file, and forgets who clients were in the last
+ * one. */
 void fl__login_use_store(struct fl_server *server);
 
 /* The level that a call needs; 0: any. */

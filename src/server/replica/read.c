@@ -107,8 +107,14 @@ static bool needs_tick(const struct fl__pending *p)
 /* By the rights that its user has at this moment. False: complained. */
 static bool is_permitted(struct fl__pending *p, struct fl__reply *reply)
 {
-    if (p->client == NULL || p->kind == FL__PENDING_READ_TRANSACTION || /* The store looks at each call. */
-        fl__login_permits(p->client, p->command, p->args, p->arg_count, false, reply))
+    if (p->client == NULL)
+        return true;
+    if (!p->client->login.is_confirmed && !fl__login_still_fits(p->client))
+        fl__error(reply, FL__CODE_UNCONFIRMED,
+                  "the users have changed before %s could confirm your login; not read, log in again",
+                  p->server->settings.name);
+    else if (p->kind == FL__PENDING_READ_TRANSACTION || /* The store looks at each call. */
+             fl__login_permits(p->client, p->command, p->args, p->arg_count, false, reply))
         return true;
     if (p->kind == FL__PENDING_WATCH)
         fl__watch_failed(p->client);

@@ -5,7 +5,8 @@
  * barrier (a barrier, read.c) that began after they were shown. That takes one barrier for each login, shared
  * by all that wait. Afterwards commands about keys need none: a write is checked in the log, and a read at
  * its own barrier. Refusals, AUTH and administrative commands each wait for a barrier of their own. A call
- * that the cluster has not confirmed changes nothing on its node, and sees nothing newer than that node's log.
+ * that the cluster has not confirmed changes nothing on its node, and sees nothing newer than that node's
+ * log.
  *
  * What happens while no barrier passes depends on what the command can reach: see enum scope, and
  * docs/design/server.md#logins. */
@@ -395,6 +396,7 @@ static enum fl__confirmation decide_alone(struct fl__client *client, const struc
         return wait_or_fail(client); /* Its majority may be only far away, or busy. */
     if (refusal == REFUSAL_NONE && (scope == SCOPE_PUBLIC || (is_final && scope != SCOPE_NODE))) {
         client->login.is_admitted_alone = true;
+        client->login.admitted_changes = server->users->changes;
         return FL__CONFIRM_PROCEED;
     }
     if (is_final || (server->loading->is_loading && refusal != REFUSAL_NONE))
@@ -429,7 +431,8 @@ static bool waits_for_files(struct fl__client *client, const struct call *call)
            fl__file_login_may_lag(server, name, password) && !fl__login_fits(server, name, password);
 }
 
-/* Whether the call's password, or that of the client's login, is refused only until the log has agreed on it. */
+/* Whether the call's password, or that of the client's login, is refused only until the log has agreed on
+ * it. */
 static bool is_before_agreement(struct fl__client *client, const struct call *call)
 {
     struct fl__bytes name, password;

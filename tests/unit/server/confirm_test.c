@@ -615,6 +615,22 @@ TEST(test_stale_reads_without_a_quorum_go_by_the_end_of_the_nodes_own_log)
     world_destroy(world);
 }
 
+TEST(test_a_stale_read_that_waits_shows_nothing_from_after_a_revocation)
+{
+    for (int is_revoked = 0; is_revoked < 2; is_revoked++) {
+        struct world *world = begin_lagging("old", FL_READS_STALE);
+        world->node->status.level = FL__STREAMS_LEVEL;
+        lose_quorum(world);
+        struct fl_io_stream *client = log_in_provisionally(world, "AUTH old\r\n");
+        expect(client, "XREAD BLOCK 0 STREAMS s 0", "");
+        apply(world, is_revoked ? REVOKE : "ACL SETUSER ann");
+        apply(world, "XADD s * field later");
+        assert_non_null(
+            strstr(client_take(client), is_revoked ? "-CLUSTERDOWN the users have changed" : "later"));
+        world_destroy(world);
+    }
+}
+
 TEST(test_a_node_that_has_not_loaded_its_snapshot_gives_no_backup)
 {
     struct world *world = begin_lagging("old", FL_READS_LINEAR);
