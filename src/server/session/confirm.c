@@ -95,17 +95,6 @@ static enum scope scope_of_exec(const struct fl__client *client)
     return scope;
 }
 
-/* Nothing checks the rights of a local command later, also where it is a part of a transaction. */
-static bool runs_administrative(const struct fl__client *client, const struct fl__command *command)
-{
-    if (client->multi == NULL)
-        return is_administrative(command);
-    const struct fl__hole *hole = command->marks & FL__RUNS_QUEUE ? client->multi->holes : NULL;
-    while (hole != NULL && !is_administrative(hole->command) && !is_login(hole->command))
-        hole = hole->next;
-    return hole != NULL;
-}
-
 static enum scope scope_of(const struct fl__client *client, const struct call *call)
 {
     const struct fl__command *command = call->command;
@@ -460,14 +449,14 @@ enum fl__confirmation fl__confirm_call(struct fl__client *client, const struct f
     if (!login->is_confirmed)
         check_login(client);
     const enum scope scope = scope_of(client, call);
-    const bool needs_own_barrier = runs_administrative(client, command) ||
-                                   find_refusal(client, call) != REFUSAL_NONE ||
+    const bool administers = scope == SCOPE_RESCUE || scope == SCOPE_NODE;
+    const bool needs_own_barrier = administers || find_refusal(client, call) != REFUSAL_NONE ||
                                    (is_login(call->command) && find_credentials(call, &name, &password));
     if (login->is_confirmed && !needs_own_barrier)
         return FL__CONFIRM_PROCEED;
-    if (has_passed(server, login->call.barrier) && !is_before_agreement(client, call))
-        return FL__CONFIRM_PROCEED;
     if (has_passed(server, login->call.barrier)) {
+        if (!is_before_agreement(client, call))
+            return FL__CONFIRM_PROCEED;
         enlist(client);
         return wait_or_fail(client);
     }
