@@ -54,8 +54,8 @@
  *                     size bytes. The size of a save is that of the previous snapshot, or 0.
  *   zone, preferred   Missing if they are not set.
  *
- * While the sending node cannot confirm its users, newer entries have an empty text, and their nodes lack keys:
- * see redact.c.
+ * While the sending node cannot confirm its users, newer entries have an empty text, and their nodes lack
+ * keys: see redact.c.
  *
  * A node of an older version may lack keys, version, uptime_us, web, https, vitals, jobs, drained and the
  * fields about snapshots. Ignore the fields that only a playground fills (docs/reference/events.md).

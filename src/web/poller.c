@@ -13,8 +13,8 @@
  * opened, else for the new samples. A member of an older version has no history, and is asked for it only
  * once for each page.
  *
- * Errands are logins, and what --web-admin allows: commands for a node, run in between. They carry a visitor's
- * password, so they go only to this node's Redis port, which forwards them on the peer port if needed.
+ * Errands are logins, and what --web-admin allows: commands for a node, run in between. They carry a
+ * visitor's password, so they go only to this node's Redis port, which forwards them on the peer port.
  *
  * Each answer to FAIRLEAD HISTORY is sent on as the event "history":
  *
@@ -286,8 +286,8 @@ static void take_history(struct fl__poller *poller, struct member *member, doubl
     cJSON_Delete(json);
 }
 
-/* The last entry of a member that the visitors may see while this node cannot confirm their logins. Beyond its
- * commit index, this node's log may differ from the logs of the others. */
+/* The last entry of a member that the visitors may see while this node cannot confirm their logins. Beyond
+ * its commit index, this node's log may differ from the logs of the others. */
 static fl_index find_shown_max(const struct fl__publication *latest, const char *name)
 {
     const struct fl_node_status *node = &latest->overview.common.node;

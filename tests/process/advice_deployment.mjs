@@ -1,7 +1,7 @@
-// Situations for advice.mjs about zones, the members, regular backups, leases, and passwords.
+// Situations for advice.mjs about zones, the members, regular backups, leases, passwords, and eviction options.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 
 async function zones(site) {
   await site.found();
@@ -116,16 +116,34 @@ async function someLeases(site) {
 }
 
 async function twoPasswords(site) {
-  site.options = ['--password-overlap', '3']; // The other password gets an overlap if the leader loses touch with n3.
+  const other = site.path('other-password');
+  writeFileSync(other, 'another\n');
   await site.found();
-  await site.cli('n3', 'config', 'set', 'requirepass', 'another');
-  const tls = (name) => site.path('tls', name);
-  site.user = ['--tls-cert', tls('n1.crt'), '--tls-key', tls('n1.key')]; // These work on all nodes.
-  await site.finding(4042, /the password of n3 differs from that of n1[^]*set it back in the same way/);
-  await site.finding(4046, /no file of an answering node has password \d/);
-  await site.finding(4047, /n3 ignores its file, because of CONFIG SET requirepass/);
-  await site.cli('n3', 'config', 'set', 'requirepass', readFileSync(site.path('password'), 'utf8').trim());
+  await site.restart('n3', ['--password-file', other]);
+  await site.finding(4042, /n3 has a password that the cluster has not agreed on\s+.*: 1 of n1 and n2 must/);
+  await site.answer('n1', 'acl', 'setuser', 'default', '>another');
+  await site.finding(4042, /n3 has a password that is valid because ACL SETUSER/);
+  writeFileSync(other, readFileSync(site.path('password')));
+  await site.finding(4046, /no file has 1 of the passwords[^]*'<PASSWORD'/, [4042]);
+  await site.answer('n1', 'acl', 'setuser', 'default', '<another');
+  await site.healthy(4042, 4046);
+  writeFileSync(other, 'another\n');
+  await site.finding(4047, /n3 has a password that ACL SETUSER or reset-password has revoked/);
+  writeFileSync(other, readFileSync(site.path('password')));
   await site.healthy(4042, 4046, 4047);
+}
+
+async function twoPolicies(site) {
+  const option = ['--maxmemory-policy', 'allkeys-lru'];
+  await site.found();
+  await site.restart('n3', option);
+  await site.finding(4048, /n3 has the option maxmemory-policy allkeys-lru\s+.*: 1 of n1 and n2 must/);
+  await site.healthy();
+  await site.restart('n2', option);
+  await site.healthy(4048);
+  await site.answer('n1', 'config', 'set', 'maxmemory-policy', 'volatile-lru');
+  await site.paste(await site.finding(4048, /CONFIG SET has overridden[^]*n2 and n3 have the option/), 'cli');
+  await site.healthy(4048);
 }
 
 export const situations = [
@@ -136,4 +154,5 @@ export const situations = [
   { name: 'backups are missing or late', codes: [4040], run: lateBackup },
   { name: 'only some voters have leases', codes: [4041], run: someLeases },
   { name: 'one node has another password', codes: [4042, 4046, 4047], run: twoPasswords },
+  { name: 'one node has another eviction policy', codes: [4048], run: twoPolicies },
 ];

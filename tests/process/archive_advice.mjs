@@ -50,7 +50,7 @@ async function slipsInOptions() {
 
 async function restoredDirectory() {
   const words = `backup restore archive --before ${early.before} --dir restored`;
-  const { output } = await site.expect(words, 0, /login .* --password-file.* no password/);
+  const { output } = await site.expect(words, 0, /login .* --password-file.*\n.* asks for a password/);
   assert.doesNotMatch(output, /warning/);
   await site.expect(words, 1, /holds the data of a node already \[.*\n.*file "identity"/);
   for (const verb of ['up', 'start n1'])
@@ -83,7 +83,7 @@ async function localClusterIsInTheWay() {
   assert.match(remedy, /--dir fairlead-copy --port \d+$/);
   // The suggested ports may belong to another test.
   const ownRemedy = `${remedy.replace(/\d+$/, COPY_PORT)} --quiet ${PATIENT}`;
-  await site.expect(ownRemedy, 0, /note: this copy asks for no password.* -- --password-file FILE/);
+  await site.expect(ownRemedy, 0);
   assert.deepEqual(await readAll(COPY_PORT), early.keys);
   assert.deepEqual(await readAll(LOCAL_PORT), late.keys);
   await site.expect('down --dir fairlead-copy', 0);
@@ -92,8 +92,7 @@ async function localClusterIsInTheWay() {
   assert.doesNotMatch(taken.output, /stop/);
   writeFileSync(site.path('password'), 'a long enough secret\n', { mode: 0o600 });
   const login = `--password-file ${site.path('password')}`;
-  const locked = await site.expect(`${words} --dir look --port ${COPY_PORT} -- ${login}`, 0);
-  assert.doesNotMatch(locked.output, /no password/);
+  await site.expect(`${words} --dir look --port ${COPY_PORT} -- ${login}`, 0);
   await site.expect(`cli --node 127.0.0.1:${COPY_PORT} GET early`, 4, /NOAUTH/);
   await site.expect('down --dir look', 0);
   await site.expect('down', 0);

@@ -131,6 +131,23 @@ async function aRequestThatOthersCouldHaveWrittenIsIgnored() {
   assert.match((await waiting).stderr, /not a private file/);
 }
 
+async function aClosedBackupNeedsAPasswordFile() {
+  const options = ['--dir', restored.directory, '--port', String(restored.port), '--restore', join(scratch, 'backup')];
+  const refused = await restored.command('up', '1', ...options);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /asked for a password[^]*-- --password-file FILE/);
+  assert.deepEqual(fs.readdirSync(restored.directory), []);
+  await restored.must('up', '2', ...options, '--', '--password-file', passwordFile('any'));
+  await restored.must('down', '--dir', restored.directory);
+
+  assert.match(await restored.must('up', '--dir', restored.directory, '--'), /the cluster keeps its password/);
+  const get = ['cli', '--dir', restored.directory, 'get', 'ann:1'];
+  assert.match((await restored.command(...get)).stderr, /NOAUTH/);
+  assert.match(await restored.must('cli', '--password-file', passwordFile('any'), ...get.slice(1)), /1/);
+  await restored.must('down', '--dir', restored.directory);
+  fs.rmSync(restored.directory, { recursive: true });
+}
+
 async function theAdviceAfterARestoreWorks() {
   const file = passwordFile('today');
   const options = ['--dir', restored.directory, '--port', String(restored.port), '--restore', join(scratch, 'backup')];
@@ -150,6 +167,7 @@ try {
   await aLostPasswordIsResetOnAllNodes();
   await aRequestThatNobodyWaitsForChangesNothing();
   await aRequestThatOthersCouldHaveWrittenIsIgnored();
+  await aClosedBackupNeedsAPasswordFile();
   await theAdviceAfterARestoreWorks();
   console.log('certificates of users, resets of passwords and audit lines work');
 } finally {

@@ -192,7 +192,7 @@ static void say_next_steps(const struct restoring *restoring, const struct fl_se
     if (fl__settings_text(&restoring->start.serve.settings, "password-file") == NULL)
         printf(
             "  login  if the old nodes had a --password-file, give the new ones one too, with any password:\n"
-            "         the copy asks for a password, and those of the old files no longer work\n");
+            "         without one, the copy asks for a password, but accepts none of the old files'\n");
     if (contents != NULL)
         fl__eviction_notice_print("  policy ", contents, &restoring->start.serve.settings);
     else

@@ -20,8 +20,8 @@ static const char *word_of(char letter)
     return words[toupper(letter)];
 }
 
-/* Each letter is a voter and its file, as in word_of(). Equal letters are equal passwords. A small letter is a
- * witness. */
+/* Each letter is a voter and its file, as in word_of(). Equal letters are equal passwords. A small letter is
+ * a witness. */
 static struct fl__exam *make_files(const char *letters)
 {
     struct fl__exam *exam = make_exam((unsigned)strlen(letters));
