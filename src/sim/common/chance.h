@@ -73,6 +73,7 @@ enum fl__chance_stream {
     FL__STREAM_FIREWALL,
     FL__STREAM_SUBSCRIBER_COUNTS,
     FL__STREAM_ARCHIVE,
+    FL__STREAM_DISMISSED_USERS,
     /* With this number, the seeds that tests pin for clusters of data members draw no witness. */
     FL__STREAM_WITNESSES = 1074042,
 };

@@ -73,6 +73,7 @@ static const char *const names[FL__MARK_COUNT] = {
     [FL__MARK_SUCCESSOR] = "a lost member returned after a recovery, and was stopped by its successor",
     [FL__MARK_UPGRADED] = "a cluster was upgraded from an older level",
     [FL__MARK_REVOKED] = "a revoked login was refused by a node that was not ready when it came",
+    [FL__MARK_DISMISSED] = "a node that was not ready refused a call of a dismissed user who had logged in",
     [FL__MARK_ABANDONED] = "a queue was deleted after an element was popped for a client that disconnected",
     [FL__MARK_MEMBERS_CHANGED] = "a cluster of servers changed its members",
     [FL__MARK_COMPACTED] = "a node compacted its log",

@@ -21,9 +21,9 @@
 #define STREAMS_PER_MEMBER 2 /* One in use, one that is dialled. */
 /* Who reads lists, waits for dates, repeats; two who quarrel about rights; three at a queue; and the four of
  * queue_deletion.c, inventory.c and logins.c. Then four of consumer_groups.c on each node, one each of
- * eviction.c and full_queue.c, two each of caching.c, field_expiry.c, fresh_reads.c and functions.c, and five
- * of feed.c. */
-#define OTHER_CLIENTS (16 + 4 + 2 + 8 + 5)
+ * eviction.c and full_queue.c, two each of caching.c, dismissed_users.c, field_expiry.c, fresh_reads.c and
+ * functions.c, and five of feed.c. */
+#define OTHER_CLIENTS (16 + 4 + 2 + 10 + 5)
 
 /* A state that some node had. */
 struct held {

@@ -650,7 +650,7 @@ static void on_connected(struct fl_io_op *op)
         client->session = ++client->redis->history.sessions;
         client->database = 0;
         io_of(client)->vtable->start(io_of(client), client->stream, &events, REPLY_CREDIT);
-        client->is_logged_in = !client->redis->logins.redis;
+        client->is_logged_in = !client->redis->logins.redis || client->is_anonymous;
         if (!client->is_logged_in)
             log_in(client);
     }

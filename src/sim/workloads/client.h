@@ -42,7 +42,8 @@ struct fl__sim_client {
     bool is_comparing;              /* It has asked for what it compares with, or for another database. */
     uint32_t database;              /* Its connection's. */
     uint32_t login_replies;         /* Replies to AUTH that must come before anything else is sent. */
-    bool is_logged_in;              /* Or the run has no passwords. */
+    bool is_anonymous;              /* It does not log in by itself. */
+    bool is_logged_in;              /* Or it need not log in. */
     bool is_unserved;               /* Its node said that it serves nobody. */
     struct fl__asked *first, *last; /* Asked, and not answered. */
     uint32_t asked_count;

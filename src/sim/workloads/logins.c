@@ -8,7 +8,8 @@
  * Some passwords are set by `reset-password` on a node instead, each for a new user. If the node says that it
  * has changed nothing, the password counts as revoked.
  *
- *   L17  A connection that began after its password's revocation was acknowledged reads and writes no key.
+ *   L17  A connection that began after its password's revocation was acknowledged reads and writes no key,
+ *        and changes nothing on its node.
  *   L18  A password that is valid during the whole connection is not refused, nor is its user's command.
  *
  * A password is never used again, so a change whose outcome is unknown affects no other password.
@@ -491,10 +492,17 @@ static void on_sent(struct fl_io_op *op)
 
 static size_t print_request(struct fl__sim_login *login)
 {
-    static const char *const revoked[] = {"GET list0", "SET intruder 1", "EXISTS list1", "INCR intruder"};
+    static const char *const revoked[] = {"GET list0",
+                                          "SET intruder 1",
+                                          "EXISTS list1",
+                                          "INCR intruder",
+                                          "CONFIG SET requirepass stolen",
+                                          "MONITOR",
+                                          "CLIENT PAUSE 1000",
+                                          "CONFIG SET reads stale"};
     static const char *const valid[] = {"EXISTS intruder", "INCR visits", "SADD visitors 1", "SELECT 3"};
-    const uint64_t k = fl__chance_below(&login->logins->chance, 4);
-    const char *command = login->state == FL__PASSWORD_REVOKED ? revoked[k] : valid[k];
+    const uint64_t k = fl__chance_below(&login->logins->chance, 8);
+    const char *command = login->state == FL__PASSWORD_REVOKED ? revoked[k] : valid[k % 4];
     char name[32], user[32];
     login->asks_for_intruder = command == valid[0];
     login->replies = login->password == NO_PASSWORD ? 1 : 2;

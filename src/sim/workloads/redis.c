@@ -42,6 +42,7 @@ static const struct fl__workload *const workloads[] = {
     &fl__caching_workload,         &fl__field_expiry_workload, &fl__eviction_workload,
     &fl__consumer_groups_workload, &fl__functions_workload,    &fl__feed_workload,
     &fl__fresh_reads_workload,     &fl__full_queue_workload,   &fl__subscriber_counts_workload,
+    &fl__dismissed_users_workload,
 };
 #define WORKLOAD_COUNT (sizeof workloads / sizeof workloads[0])
 
@@ -96,6 +97,12 @@ static void on_event(void *state, const struct fl_node_event *event)
     redis_of(node->life)->server_event(state, event);
 }
 
+/* Only dismissed_users.c sends SHUTDOWN, and it fails the run if a server has accepted that. */
+static void on_shutdown(void *context)
+{
+    (void)context;
+}
+
 static int open_server(struct fl__life_node *node, const struct fl_node_options *options)
 {
     struct fl_server_options server;
@@ -105,6 +112,7 @@ static int open_server(struct fl__life_node *node, const struct fl_node_options 
     server.node = *options;
     server.node.phrase = fl__server_phrase;
     server.listen = node->client;
+    server.shutdown = on_shutdown;
     /* Running the script of known answers at each start would take too long. */
     server.script_hash = FL__KNOWN_ANSWERS_STANDARD;
     const uint32_t *file = &logins->files.files[node->number], secret = *file;
@@ -585,6 +593,9 @@ static bool is_directory_foreign(const struct fl__life_node *node)
 
 static void strike_after_verdict(struct fl_sim_life *life)
 {
+    for (size_t k = 0; k < WORKLOAD_COUNT; k++)
+        if (workloads[k]->strike_after_verdict && !life->result->failed)
+            workloads[k]->strike_after_verdict(redis_of(life)->workloads[k]);
     fl__absent_member_strike(life);
     fl__lost_log_end_strike(life);
 }

@@ -25,6 +25,7 @@ struct fl__workload {
     void (*open)(void *state, struct fl__redis *redis); /* It may draw that it stays out of this run. */
     void (*rest)(void *state);                          /* The faults have ended. May be NULL. */
     bool (*is_over)(void *state); /* Asked often in peace, until true. NULL: the run does not wait for it. */
+    void (*strike_after_verdict)(void *state); /* A scene with faults of its own. May be NULL. */
 };
 
 /* Opens a client that stays with the node, and sends only what the workload asks. The client is zeroed, but
@@ -41,6 +42,7 @@ extern const struct fl__workload fl__caching_workload;
 extern const struct fl__workload fl__eviction_workload;
 extern const struct fl__workload fl__collections_workload;
 extern const struct fl__workload fl__consumer_groups_workload;
+extern const struct fl__workload fl__dismissed_users_workload;
 extern const struct fl__workload fl__expiry_dates_workload;
 extern const struct fl__workload fl__feed_workload;
 extern const struct fl__workload fl__field_expiry_workload;
