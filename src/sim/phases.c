@@ -319,7 +319,7 @@ static void on_send(void *context, const struct fl__disk *disk, const struct fl_
 static void after_turns(void *context)
 {
     struct fl_sim_life *life = context;
-    life->tenant->check_repairs(life);
+    life->tenant->check_turn(life);
     fl__witnesses_check_snapshots(life);
 }
 

@@ -74,6 +74,7 @@ enum fl__chance_stream {
     FL__STREAM_SUBSCRIBER_COUNTS,
     FL__STREAM_ARCHIVE,
     FL__STREAM_DISMISSED_USERS,
+    FL__STREAM_EVICTION_OPTIONS,
     /* With this number, the seeds that tests pin for clusters of data members draw no witness. */
     FL__STREAM_WITNESSES = 1074042,
 };

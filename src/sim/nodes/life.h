@@ -127,7 +127,7 @@ struct fl__tenant {
     enum fl__probe_state (*probe_state)(const struct fl__life_node *node);
     /* Checks the rules of service/service.h. Servers also get or lose their own lasting faults here. */
     void (*check_service)(struct fl_sim_life *life, uint32_t probed);
-    void (*check_repairs)(struct fl_sim_life *life); /* After each turn: service/repair_costs.h. */
+    void (*check_turn)(struct fl_sim_life *life); /* After each turn: service/repair_costs.h, and more. */
     /* Looks, often: whether all that was asked is answered, and the nodes that count agree. */
     bool (*settle)(struct fl_sim_life *life);
     /* A hash of what the node holds, and after which entry. NULL: the tenant compares by itself. */

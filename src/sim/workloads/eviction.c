@@ -216,6 +216,12 @@ static void do_round(struct fl_io_op *op)
     fl__workload_after(cache->redis, ROUND_US, &cache->timer, do_round, cache);
 }
 
+bool fl__eviction_workload_is_drawn(uint64_t seed)
+{
+    struct fl__chance chance = fl__chance_begin(seed, FL__STREAM_EVICTION);
+    return fl__chance_is(&chance, CACHE_CHANCE);
+}
+
 static void open_workload(void *state, struct fl__redis *redis)
 {
     struct cache *cache = state;

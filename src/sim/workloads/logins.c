@@ -1,9 +1,8 @@
 /* logins.c - passwords that are added and revoked, and clients that log in with them.
  *
- * An admin gives the default user a password, which ends access without any. The password file's stays valid
- * until the admin removes it, but for old levels. The admin adds and revokes passwords of two users. Clients
- * connect, log in and send one command. They prefer nodes that start, join, or install a snapshot: these do
- * not know the present users yet.
+ * An admin gives the default user a password, which ends access without any. The admin adds and revokes
+ * passwords of two users. Clients connect, log in and send one command. They prefer nodes that start, join,
+ * or install a snapshot: these do not know the present users yet.
  *
  * Some passwords are set by `reset-password` on a node instead, each for a new user. If the node says that it
  * has changed nothing, the password counts as revoked.
@@ -14,12 +13,11 @@
  *
  * A password is never used again, so a change whose outcome is unknown affects no other password.
  *
- * An operator also writes secrets to the password files, one file at a time, and adds, revokes and resets
- * them. Secrets are used again, as in a rollback. A model of the rule in docs/server/users.md, with no
- * overlap, says when each counts as valid or as revoked. */
+ * In half of the runs the nodes have password files (password_files.h), whose secrets the admin also adds,
+ * revokes and resets. password_model.h judges the cluster's list of passwords. For L17 and L18, a secret is
+ * valid while that list has it, whatever the file of the client's node says. */
 #include "sim/workloads/logins.h"
 
-#include "core/core.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/power.h"
@@ -68,215 +66,23 @@ static void print_password(const struct fl__logins *logins, uint32_t password, c
         snprintf(out, 32, "p%" PRIu32 "-%" PRIu32, life_of(logins)->disaster.generation, password);
 }
 
-/* The other secrets are only ever in files, so a backup must not make them valid. */
-static bool may_be_added(uint32_t secret)
-{
-    return secret % 2 == 1;
-}
-
-static void init_files(struct fl__password_files *files, struct fl_sim_life *life)
-{
-    *files = (struct fl__password_files){
-        .life = life, .chance = fl__chance_begin(life->plan.seed, FL__STREAM_PASSWORD_FILES)};
-    for (uint32_t k = 1; k < FL__SIM_SECRETS; k++) {
-        /* An entry of an old level may have revoked all passwords that are not added. */
-        files->secrets[k].in_file = life->upgrade.from == 0 ? FL__PASSWORD_VALID : FL__PASSWORD_UNSURE;
-        files->secrets[k].added = FL__PASSWORD_REVOKED;
-    }
-}
-
-const char *fl__password_files_name(const struct fl__password_files *files, uint32_t secret, char out[32])
-{
-    if (secret == 0)
-        return FL__SIM_FILE_PASSWORD;
-    (void)snprintf(out, 32, "f%" PRIu32 "-%" PRIu32,
-                   files->life->disaster.generation - secret / FL__SIM_SECRETS, secret % FL__SIM_SECRETS);
-    return out;
-}
-
-/* ---------------------------------------------------------------------------------------------- the model */
-
-static enum fl__password_state state_in_file(const struct fl__password_files *files, uint32_t secret)
-{
-    return files->is_reset_in_doubt || files->secrets[secret].is_in_doubt ? FL__PASSWORD_UNSURE
-                                                                          : files->secrets[secret].in_file;
-}
-
-/* What the rule says about a login at that node. */
-static enum fl__password_state expect_secret(const struct fl__password_files *files, uint32_t secret,
-                                             uint32_t node)
-{
-    if (secret >= FL__SIM_SECRETS)
-        return !may_be_added(secret) && state_in_file(files, files->files[node]) == FL__PASSWORD_VALID
-                   ? FL__PASSWORD_REVOKED
-                   : FL__PASSWORD_UNSURE;
-    const struct fl__sim_secret *state = &files->secrets[secret];
-    if (state_in_file(files, secret) != FL__PASSWORD_VALID || files->files[node] == secret ||
-        files->common == secret)
-        return state_in_file(files, secret);
-    return state->may_be_held ? FL__PASSWORD_UNSURE : state->added;
-}
-
-/* The members as bits, if all of them run, know the last step, and have nothing to propose. Otherwise 0. */
-static uint32_t find_settled_members(const struct fl__password_files *files)
-{
-    struct fl_node_status leader = {0};
-    const struct fl__life_node *nodes = files->life->nodes, *end = nodes + files->life->plan.count;
-    uint32_t members = 0, count = 0;
-    for (const struct fl__life_node *node = nodes; node < end; node++) {
-        if (node->power == FL__POWER_ON && fl__node_status_of(node).role == FL_LEADER)
-            leader = fl__node_status_of(node);
-    }
-    for (const struct fl__life_node *node = nodes; node < end; node++) {
-        if (node->power != FL__POWER_ON)
-            continue;
-        const struct fl_node_status status = fl__node_status_of(node);
-        for (uint32_t k = 0; k < leader.peer_count; k++) {
-            if (leader.peers[k].member.id == status.id && status.term == leader.term &&
-                status.applied >= files->step_commit) {
-                members |= 1u << node->number;
-                count++;
-            }
-        }
-    }
-    return count == leader.peer_count ? members : 0;
-}
-
-static void note_step(struct fl__password_files *files)
-{
-    files->steps++;
-    files->is_settled = false;
-    for (uint32_t n = 0; n < files->life->plan.count; n++) {
-        const struct fl__life_node *node = &files->life->nodes[n];
-        if (node->power == FL__POWER_ON && fl__node_status_of(node).commit > files->step_commit)
-            files->step_commit = fl__node_status_of(node).commit;
-    }
-}
-
-/* Notes whether the log agrees with all members' files. The operator may act once `has_begun` is set. */
-static void look_at_files(struct fl__password_files *files)
-{
-    const uint32_t members =
-        files->is_settled || files->life->upgrade.done_at == FL__NEVER ? 0 : find_settled_members(files);
-    uint32_t in_files = 0;
-    bool are_all_valid = true;
-    if (members == 0)
-        return;
-    files->has_begun = files->is_settled = true;
-    for (uint32_t n = 0; n < files->life->plan.data_count; n++) {
-        struct fl__sim_secret *state = &files->secrets[files->files[n]];
-        in_files |= 1u << files->files[n];
-        if (members >> n & 1 && state_in_file(files, files->files[n]) == FL__PASSWORD_VALID)
-            state->is_known = state->was_held = true;
-        else if (members >> n & 1)
-            are_all_valid = false;
-    }
-    for (uint32_t k = 1; are_all_valid && k < FL__SIM_SECRETS; k++) {
-        struct fl__sim_secret *state = &files->secrets[k];
-        state->may_be_held = in_files >> k & 1;
-        if (!state->may_be_held && state->was_held)
-            state->added = FL__PASSWORD_REVOKED;
-        if (in_files == 1u << k)
-            files->common = k;
-    }
-}
-
-static void acknowledge_step(struct fl__password_files *files)
-{
-    struct fl__sim_secret *state = &files->secrets[files->subject];
-    note_step(files);
-    if (files->sign == 'r') {
-        files->is_reset_in_doubt = false;
-        for (state = files->secrets + 1; state < files->secrets + FL__SIM_SECRETS; state++) {
-            if (state->is_known || state->was_written)
-                state->in_file = state->is_known ? FL__PASSWORD_REVOKED : FL__PASSWORD_UNSURE;
-        }
-        return;
-    }
-    state->in_file = files->sign == '>' ? FL__PASSWORD_VALID : FL__PASSWORD_REVOKED;
-    state->added = state->may_be_held ? FL__PASSWORD_UNSURE : state->in_file;
-    state->is_known = true;
-    state->was_held = state->is_in_doubt = false;
-}
-
-/* ------------------------------------------------------------------------------------------- the operator */
-
-void fl__password_files_reread(const struct fl__password_files *files, const struct fl__life_node *node)
-{
-    char name[32];
-    const char *password = fl__password_files_name(files, files->files[node->number], name);
-    if (fl_server_change_password(node->server, password, false) != FL_OK)
-        fl_panic(__FILE__, __LINE__, "a server refuses a password");
-}
-
-static void write_file(struct fl__password_files *files, const struct fl__life_node *node)
-{
-    struct fl__sim_secret *state = &files->secrets[files->target];
-    files->files[node->number] = files->target;
-    state->was_written = state->may_be_held = true;
-    if (state->added == FL__PASSWORD_VALID)
-        state->added = FL__PASSWORD_UNSURE;
-    if (files->target != files->common && state_in_file(files, files->target) != FL__PASSWORD_REVOKED)
-        files->common = 0;
-    if (node->power == FL__POWER_ON)
-        fl__password_files_reread(files, node);
-    note_step(files);
-}
-
-static bool begin_command(struct fl__password_files *files, char sign, uint32_t secret, char line[120])
-{
-    char name[32];
-    if (files->is_reset_in_doubt || files->secrets[secret].is_in_doubt)
-        return false;
-    files->sign = sign;
-    files->subject = secret;
-    files->is_reset_in_doubt = sign == 'r';
-    files->secrets[secret].is_in_doubt = sign != 'r';
-    if (sign == '>')
-        files->common = 0;
-    if (sign == 'r')
-        (void)snprintf(line, 120, "ACL SETUSER default resetpass >" FL__SIM_MAIN_PASSWORD);
-    else
-        (void)snprintf(line, 120, "ACL SETUSER default %c%s", sign,
-                       fl__password_files_name(files, secret, name));
-    note_step(files);
-    return true;
-}
-
-/* True: the step is the command in `line`, whose reply is due before the next step. */
-static bool take_step(struct fl__password_files *files, char line[120])
-{
-    bool is_rolling = false;
-    for (uint32_t n = 0; n < files->life->plan.data_count; n++) {
-        is_rolling |= files->files[n] != files->target;
-        if (files->files[n] != files->target && fl__chance_is(&files->chance, 700))
-            write_file(files, &files->life->nodes[n]);
-    }
-    if (!fl__chance_is(&files->chance, is_rolling || !files->is_settled ? 100 : 600))
-        return false;
-    const uint32_t secret = 1 + (uint32_t)fl__chance_below(&files->chance, FL__SIM_SECRETS - 1);
-    if (fl__chance_is(&files->chance, 70))
-        return begin_command(files, 'r', 0, line);
-    if (fl__chance_is(&files->chance, 800))
-        files->target = secret;
-    if (files->secrets[secret].is_known && state_in_file(files, secret) == FL__PASSWORD_VALID &&
-        fl__chance_is(&files->chance, 600))
-        return begin_command(files, '<', secret, line);
-    return may_be_added(secret) && fl__chance_is(&files->chance, 700) &&
-           begin_command(files, '>', secret, line);
-}
-
 /* ---------------------------------------------------------------------------------------------- the admin */
 
-/* After the main password was added. An entry of an old level may have replaced the file's password, and an
- * earlier cluster may have removed it. */
-static enum fl__password_state state_of_file_password(const struct fl__logins *logins)
+static void send_as_admin(struct fl__logins *logins, const char *line,
+                          void (*got)(void *context, uint32_t list, const char *bytes, size_t size))
 {
-    const struct fl_sim_life *life = life_of(logins);
-    if (!logins->has_file)
-        return FL__PASSWORD_REVOKED;
-    return life->upgrade.from == 0 && life->disaster.generation == 0 ? FL__PASSWORD_VALID
-                                                                     : FL__PASSWORD_UNSURE;
+    logins->is_changing = true;
+    logins->changed_at = now_of(logins);
+    fl__client_ask(&logins->admin, line, got, logins);
+    fl__client_send(&logins->admin);
+}
+
+static enum fl__command_outcome outcome_of(const struct fl__answer *reply)
+{
+    if (fl__answer_begins_with(reply, "OK"))
+        return FL__COMMAND_DONE;
+    return fl__answer_begins_with(reply, "ERR Error in ACL SETUSER") ? FL__COMMAND_REFUSED
+                                                                     : FL__COMMAND_UNKNOWN;
 }
 
 static void on_changed(void *context, uint32_t list, const char *bytes, size_t size)
@@ -284,18 +90,19 @@ static void on_changed(void *context, uint32_t list, const char *bytes, size_t s
     struct fl__logins *logins = context;
     (void)list, (void)bytes, (void)size;
     logins->is_changing = false;
-    const bool was_gone = logins->changed == FILE_PASSWORD &&
-                          fl__answer_begins_with(&logins->admin.in, "ERR Error in ACL SETUSER");
-    logins->has_failed = !fl__answer_begins_with(&logins->admin.in, "OK") && !was_gone;
+    const enum fl__command_outcome outcome = outcome_of(&logins->admin.in);
+    if (logins->changed == FILE_PASSWORD)
+        fl__password_model_answer(&logins->model, FL__COMMAND_REVOKES, 0, outcome);
+    logins->has_failed = outcome != FL__COMMAND_DONE;
     if (logins->has_failed)
         return;
     logins->states[logins->changed] = logins->revokes ? FL__PASSWORD_REVOKED : FL__PASSWORD_VALID;
-    if (!logins->revokes && logins->files.is_reset_in_doubt) /* That reset may still take effect. */
+    if (!logins->revokes && logins->model.open_resets > 0) /* That reset may still take effect. */
         logins->states[logins->changed] = FL__PASSWORD_UNSURE;
     if (logins->changed != MAIN_PASSWORD)
         return;
     logins->states[NO_PASSWORD] = FL__PASSWORD_REVOKED;
-    logins->states[FILE_PASSWORD] = state_of_file_password(logins);
+    logins->states[FILE_PASSWORD] = logins->files.are_used ? FL__PASSWORD_UNSURE : FL__PASSWORD_REVOKED;
     logins->count = FIRST_NUMBERED;
 }
 
@@ -353,10 +160,9 @@ static void change(struct fl__logins *logins)
     print_password(logins, logins->changed, name);
     snprintf(line, sizeof line, "ACL SETUSER %s on ~* +@all %c%s", user_of(logins->changed, user),
              logins->revokes ? '<' : '>', name);
-    logins->is_changing = true;
-    logins->changed_at = now_of(logins);
-    fl__client_ask(&logins->admin, line, on_changed, logins);
-    fl__client_send(&logins->admin);
+    if (logins->changed == FILE_PASSWORD)
+        fl__password_model_send(&logins->model, FL__COMMAND_REVOKES, 0);
+    send_as_admin(logins, line, on_changed);
 }
 
 static void on_secret_changed(void *context, uint32_t list, const char *bytes, size_t size)
@@ -364,9 +170,9 @@ static void on_secret_changed(void *context, uint32_t list, const char *bytes, s
     struct fl__logins *logins = context;
     (void)list, (void)bytes, (void)size;
     logins->is_changing = false;
-    logins->has_failed = !fl__answer_begins_with(&logins->admin.in, "OK");
-    if (!logins->has_failed)
-        acknowledge_step(&logins->files);
+    const enum fl__command_outcome outcome = outcome_of(&logins->admin.in);
+    logins->has_failed = outcome != FL__COMMAND_DONE;
+    fl__password_model_answer(&logins->model, logins->command, logins->subject, outcome);
 }
 
 static bool ends_with_reset(uint32_t password)
@@ -375,21 +181,58 @@ static bool ends_with_reset(uint32_t password)
     return password != MAIN_PASSWORD && strcmp(user_of(password, user), "default") == 0;
 }
 
-static void change_files(struct fl__logins *logins)
+static void send_secret_command(struct fl__logins *logins, enum fl__password_command command, uint32_t secret)
 {
-    char line[120];
-    const bool has_command = take_step(&logins->files, line);
-    for (uint32_t k = FILE_PASSWORD; k < logins->count; k++) {
-        if (logins->states[k] == FL__PASSWORD_VALID &&
-            (k == FILE_PASSWORD || (logins->files.is_reset_in_doubt && ends_with_reset(k))))
+    char line[120], name[FL__SIM_SECRET_SIZE];
+    if (command != FL__COMMAND_RESETS)
+        (void)snprintf(line, sizeof line, "ACL SETUSER default %c%s", command == FL__COMMAND_ADDS ? '>' : '<',
+                       fl__secret_name(life_of(logins)->disaster.generation, secret, name));
+    else if (fl__chance_is(&logins->files.chance, 500))
+        (void)snprintf(line, sizeof line, "ACL SETUSER default resetpass >" FL__SIM_MAIN_PASSWORD);
+    else
+        (void)snprintf(line, sizeof line, "CONFIG SET requirepass " FL__SIM_MAIN_PASSWORD);
+    for (uint32_t k = FIRST_NUMBERED; command == FL__COMMAND_RESETS && k < logins->count; k++) {
+        if (logins->states[k] == FL__PASSWORD_VALID && ends_with_reset(k))
             logins->states[k] = FL__PASSWORD_UNSURE;
     }
-    if (!has_command)
+    fl__password_model_send(&logins->model, command, secret);
+    logins->command = command;
+    logins->subject = secret;
+    send_as_admin(logins, line, on_secret_changed);
+}
+
+static void change_files(struct fl__logins *logins)
+{
+    struct fl__chance *chance = &logins->files.chance;
+    const bool is_rolling = fl__password_files_roll_out(&logins->files);
+    if (!fl__chance_is(chance, is_rolling ? 100 : 600))
         return;
-    logins->is_changing = true;
-    logins->changed_at = now_of(logins);
-    fl__client_ask(&logins->admin, line, on_secret_changed, logins);
-    fl__client_send(&logins->admin);
+    const uint32_t secret = (uint32_t)fl__chance_below(chance, FL__SIM_WHOLE_SECRETS);
+    const bool is_known = logins->model.secrets[secret].standing != FL__PASSWORD_IS_UNKNOWN;
+    if (fl__chance_is(chance, 800))
+        fl__password_files_aim_at(&logins->files, secret);
+    if (logins->is_changing || logins->has_failed)
+        return;
+    if (fl__chance_is(chance, 70))
+        send_secret_command(logins, FL__COMMAND_RESETS, 0);
+    else if (is_known && fl__chance_is(chance, 400))
+        send_secret_command(logins, FL__COMMAND_REVOKES, secret);
+    else if (fl__secret_may_be_added(secret) && fl__chance_is(chance, 600))
+        send_secret_command(logins, FL__COMMAND_ADDS, secret);
+}
+
+static void on_policy_set(void *context, uint32_t list, const char *bytes, size_t size)
+{
+    struct fl__logins *logins = context;
+    (void)list, (void)bytes, (void)size;
+    logins->is_changing = false;
+}
+
+static void change_eviction(struct fl__logins *logins)
+{
+    const char *line = fl__eviction_options_take_step(&logins->redis->eviction_options);
+    if (line != NULL)
+        send_as_admin(logins, line, on_policy_set);
 }
 
 static void run_admin(struct fl__logins *logins)
@@ -398,11 +241,16 @@ static void run_admin(struct fl__logins *logins)
         const uint32_t node = (uint32_t)fl__chance_below(&logins->chance, life_of(logins)->plan.data_count);
         fl__client_move(&logins->admin, node);
         logins->has_failed = false;
-    } else if (!logins->is_changing && logins->files.has_begun && fl__chance_is(&logins->files.chance, 600)) {
-        change_files(logins);
-    } else if (!logins->is_changing && (logins->count == 0 || fl__chance_is(&logins->chance, 500))) {
-        change(logins);
+        return;
     }
+    logins->files.has_begun |= logins->files.are_used && logins->count > 0 && logins->model.index > 0;
+    if (logins->files.has_begun)
+        change_files(logins);
+    if (!logins->is_changing)
+        change_eviction(logins);
+    const uint32_t chance = logins->files.has_begun ? 200 : 500;
+    if (!logins->is_changing && (logins->count == 0 || fl__chance_is(&logins->chance, chance)))
+        change(logins);
 }
 
 /* -------------------------------------------------------------------------------------------- the checker */
@@ -412,8 +260,8 @@ static void fail(const struct fl__sim_login *login, enum fl__rule rule, const ch
     struct fl_sim_life *life = life_of(login->logins);
     char text[400], name[32];
     print_password(login->logins, login->password, name);
-    if (login->secret != 0)
-        (void)fl__password_files_name(&login->logins->files, login->secret, name);
+    if (login->name[0] != '\0')
+        memcpy(name, login->name, sizeof name);
     snprintf(text, sizeof text, "%s: %s %s (password %s, connected at %" PRIu64 " us): %.160s",
              fl__rule_name(rule), life->nodes[login->node].name, what,
              login->password == NO_PASSWORD ? "none" : name, login->began_at, fl__text_at(&login->in, 0));
@@ -427,7 +275,7 @@ static void judge(struct fl__sim_login *login, bool is_command)
     const bool is_error = in->parts[0].kind == '-';
     if (is_error)
         fl__upgrade_judge_error(life, fl__text_at(in, 0), login->began_at);
-    if (login->secret != 0 && login->steps != login->logins->files.steps)
+    if (login->secret != NULL && login->secret_changes != login->secret->changes)
         return;
     if (login->state == FL__PASSWORD_REVOKED) {
         fl__count_rule(life->result, FL__RULE_L17);
@@ -441,9 +289,11 @@ static void judge(struct fl__sim_login *login, bool is_command)
         fail(login, FL__RULE_L17, "has the key that only revoked logins write");
     const bool is_refused = fl__answer_begins_with(in, "WRONGPASS") || fl__answer_begins_with(in, "NOPERM") ||
                             (login->is_accepted && fl__answer_begins_with(in, "NOAUTH"));
-    if (login->logins->states[login->password] == FL__PASSWORD_VALID)
+    const bool is_valid =
+        login->secret != NULL || login->logins->states[login->password] == FL__PASSWORD_VALID;
+    if (is_valid)
         fl__count_rule(life->result, FL__RULE_L18);
-    if (is_refused && login->logins->states[login->password] == FL__PASSWORD_VALID)
+    if (is_refused && is_valid)
         fail(login, FL__RULE_L18, "refuses a valid login");
     login->is_accepted = !is_error;
 }
@@ -507,9 +357,9 @@ static size_t print_request(struct fl__sim_login *login)
     login->asks_for_intruder = command == valid[0];
     login->replies = login->password == NO_PASSWORD ? 1 : 2;
     print_password(login->logins, login->password, name);
-    if (login->secret != 0) /* It only reads, because the secret may become valid on the way. */
+    if (login->name[0] != '\0') /* It only reads, because the secret may become valid on the way. */
         return (size_t)snprintf(login->request, sizeof login->request, "AUTH %s\r\nEXISTS intruder\r\n",
-                                fl__password_files_name(&login->logins->files, login->secret, name));
+                                login->name);
     if (login->password == NO_PASSWORD)
         return (size_t)snprintf(login->request, sizeof login->request, "%s\r\n", command);
     return (size_t)snprintf(login->request, sizeof login->request, "AUTH %s %s\r\n%s\r\n",
@@ -548,20 +398,42 @@ static uint32_t choose_password(struct fl__logins *logins)
     return password;
 }
 
-static void maybe_choose_secret(struct fl__sim_login *login)
+/* A secret that is new to the log is seldom worth a login, unless the node's own file has it. */
+static uint32_t choose_secret(struct fl__logins *logins, uint32_t node)
 {
-    struct fl__password_files *files = &login->logins->files;
-    const uint32_t count = files->life->disaster.generation > 0 ? 2 * FL__SIM_SECRETS : FL__SIM_SECRETS;
-    for (uint32_t k = 0; k < 4 && login->secret == 0; k++) {
-        const uint32_t secret = (uint32_t)fl__chance_below(&files->chance, count);
-        const enum fl__password_state state = expect_secret(files, secret, login->node);
-        if (state == FL__PASSWORD_UNSURE || (secret < FL__SIM_SECRETS && !files->secrets[secret].is_known))
-            continue;
-        login->password = MAIN_PASSWORD;
-        login->secret = secret;
-        login->steps = files->steps;
-        login->state = state;
+    struct fl__chance *chance = &logins->files.chance;
+    uint32_t secret = logins->files.running[node];
+    if (secret != FL__NO_VOTE && fl__chance_is(chance, 300))
+        return secret;
+    for (uint32_t k = 0; k < 4; k++) {
+        secret = (uint32_t)fl__chance_below(chance, FL__SIM_SECRETS);
+        if (logins->model.secrets[secret].standing != FL__PASSWORD_IS_UNKNOWN)
+            break;
     }
+    return secret;
+}
+
+static void use_secret(struct fl__sim_login *login)
+{
+    struct fl__logins *logins = login->logins;
+    const uint32_t generation = life_of(logins)->disaster.generation;
+    /* Before the model has seen an entry of a new cluster, it knows only that the old secrets have ended. */
+    const bool is_of_old_cluster =
+        generation > 0 && (logins->model.index == 0 || fl__chance_is(&logins->files.chance, 300));
+    uint32_t secret = choose_secret(logins, login->node);
+    while (is_of_old_cluster && (secret == 0 || fl__secret_may_be_added(secret)))
+        secret = (uint32_t)fl__chance_below(&logins->files.chance, FL__SIM_WHOLE_SECRETS);
+    char name[FL__SIM_SECRET_SIZE];
+    (void)snprintf(login->name, sizeof login->name, "%s",
+                   fl__secret_name(generation - is_of_old_cluster, secret, name));
+    login->password = MAIN_PASSWORD;
+    login->state = FL__PASSWORD_REVOKED;
+    if (is_of_old_cluster)
+        return;
+    login->secret = &logins->model.secrets[secret];
+    login->secret_changes = login->secret->changes;
+    if (fl__secret_is_valid(login->secret))
+        login->state = FL__PASSWORD_VALID;
 }
 
 static void connect_now(struct fl_io_op *op)
@@ -569,10 +441,11 @@ static void connect_now(struct fl_io_op *op)
     struct fl__sim_login *login = op->owner;
     struct fl__logins *logins = login->logins;
     const struct fl__life_node *node = &life_of(logins)->nodes[login->node];
-    login->password = choose_password(logins);
-    login->state = logins->states[login->password];
-    if (logins->files.has_begun)
-        maybe_choose_secret(login);
+    /* Until the admin has added its password, the files or a backup may have closed the cluster. */
+    login->password = logins->count > 0 ? choose_password(logins) : NO_PASSWORD;
+    login->state = logins->count > 0 ? logins->states[login->password] : FL__PASSWORD_REVOKED;
+    if (logins->files.are_used && logins->model.is_closed && fl__chance_is(&logins->files.chance, 600))
+        use_secret(login);
     login->is_early = !is_ready(node);
     login->began_at = now_of(logins);
     login->connecting = (struct fl_io_op){.done = on_connected, .owner = login};
@@ -582,7 +455,8 @@ static void connect_now(struct fl_io_op *op)
 static void begin_login(struct fl__logins *logins, uint32_t node, fl_time_us delay)
 {
     struct fl_io *io = logins->redis->io;
-    for (uint32_t k = 0; k < FL__SIM_LOGINS_MAX && logins->count > 0 && now_of(logins) < logins->until; k++) {
+    const bool is_closed = logins->count > 0 || logins->model.is_closed;
+    for (uint32_t k = 0; k < FL__SIM_LOGINS_MAX && is_closed && now_of(logins) < logins->until; k++) {
         struct fl__sim_login *login = &logins->attempts[k];
         if (login->is_busy)
             continue;
@@ -623,16 +497,18 @@ static void think(struct fl_io_op *op)
     struct fl__logins *logins = op->owner;
     uint32_t busy = 0;
     take_answers_of_resets(logins);
-    if (logins->has_file && logins->count > 0)
-        look_at_files(&logins->files);
+    for (uint32_t n = 0; n < life_of(logins)->plan.data_count; n++)
+        fl__password_model_play_old_version(&logins->model, &life_of(logins)->nodes[n]);
     for (uint32_t k = 0; k < FL__SIM_LOGINS_MAX; k++) {
         busy += logins->attempts[k].is_busy;
         if (logins->attempts[k].stream && now_of(logins) - logins->attempts[k].began_at > PATIENCE_US)
             hang_up(&logins->attempts[k]);
     }
-    if (now_of(logins) >= logins->until && busy == 0)
+    /* The other clients need the main password on a node with a wrong file. */
+    const bool goes_on = now_of(logins) < logins->until || logins->count == 0;
+    if (!goes_on && busy == 0)
         return;
-    if (now_of(logins) < logins->until)
+    if (goes_on)
         run_admin(logins);
     if (busy < FL__SIM_LOGINS_MAX / 2) /* The others are for nodes that start. */
         begin_login(logins, choose_node(logins), 1);
@@ -654,17 +530,34 @@ void fl__logins_open(struct fl__logins *logins, struct fl__redis *redis)
     if (!fl__chance_is(&chance, LOGINS_CHANCE) || life->options->without >> FL_SIM_REVOKE & 1)
         return;
     const bool has_file = fl__chance_is(&chance, 500);
-    *logins = (struct fl__logins){.redis = redis, .chance = chance, .has_file = has_file, .until = FL__NEVER};
+    *logins = (struct fl__logins){.redis = redis, .chance = chance, .until = FL__NEVER};
     logins->admin = (struct fl__sim_client){.redis = redis, .is_bound = true, .is_stopped = true};
-    init_files(&logins->files, redis->life);
+    fl__password_files_init(&logins->files, redis->life, has_file);
+    fl__password_model_init(&logins->model, &logins->files);
     fl__client_open(&logins->admin);
     think_soon(logins);
+}
+
+void fl__logins_inherit(struct fl__logins *logins, const struct fl__password_entries *entries)
+{
+    if (logins->redis == NULL)
+        return;
+    fl__password_model_inherit(&logins->model, entries);
+    if (logins->files.are_used && logins->model.entries.adds_main.first > 0)
+        fl__password_files_begin_early(&logins->files);
 }
 
 void fl__logins_rest(struct fl__logins *logins)
 {
     if (logins->redis)
         logins->until = now_of(logins) + PEACE_US;
+}
+
+bool fl__logins_are_over(struct fl__logins *logins)
+{
+    if (logins->redis == NULL)
+        return true;
+    return now_of(logins) >= logins->until && fl__password_model_is_settled(&logins->model);
 }
 
 void fl__logins_release(struct fl__logins *logins)

@@ -103,11 +103,13 @@ static void on_shutdown(void *context)
     (void)context;
 }
 
-static int open_server(struct fl__life_node *node, const struct fl_node_options *options)
+/* Opens the server of a data node or of a witness, with the file and the options that the node has now. */
+static int open_any_server(struct fl__life_node *node, const struct fl_node_options *options,
+                           struct fl_server **out)
 {
+    struct fl__redis *redis = redis_of(node->life);
     struct fl_server_options server;
-    char password[32];
-    struct fl__logins *logins = &redis_of(node->life)->logins;
+    char password[FL__SIM_SECRET_SIZE];
     fl_server_options_init(&server);
     server.node = *options;
     server.node.phrase = fl__server_phrase;
@@ -115,25 +117,33 @@ static int open_server(struct fl__life_node *node, const struct fl_node_options 
     server.shutdown = on_shutdown;
     /* Running the script of known answers at each start would take too long. */
     server.script_hash = FL__KNOWN_ANSWERS_STANDARD;
-    const uint32_t *file = &logins->files.files[node->number], secret = *file;
-    server.password = logins->has_file ? fl__password_files_name(&logins->files, secret, password) : NULL;
-    server.password_reset = &logins->resets[node->number];
-    fl__logins_visit(logins, node->number);
-    int error = fl_server_open(&node->server, node->io, &server, &node->report);
-    node->node = error == FL_OK ? fl_server_node(node->server) : NULL;
+    server.password_reset = &redis->logins.resets[node->number];
+    fl__password_files_fill_options(&redis->logins.files, node, &server, password);
+    fl__eviction_options_fill(&redis->eviction_options, node, &server);
+    const int error = fl_server_open(out, node->io, &server, &node->report);
+    node->node = error == FL_OK ? fl_server_node(*out) : NULL;
     if (error != FL_OK)
         return error;
     node->node->checks_invariants = true;
     redis_of(node->life)->server_event = node->node->machine.event;
     node->node->machine.event = on_event;
+    return FL_OK;
+}
+
+static int open_server(struct fl__life_node *node, const struct fl_node_options *options)
+{
+    struct fl__logins *logins = &redis_of(node->life)->logins;
+    fl__logins_visit(logins, node->number);
+    const int error = open_any_server(node, options, &node->server);
+    if (error != FL_OK)
+        return error;
     fl__upgrade_set_version(node);
     fl__pauses_set(node);
     if (node->life->disaster.is_drawn)
         fl__checkpoints_watch(node);
     if (redis_of(node->life)->feed_history)
         fl__sim_feed_history_watch(redis_of(node->life)->feed_history, node);
-    if (*file != secret) /* Opening takes time, and the operator has written the file meanwhile. */
-        fl__password_files_reread(&logins->files, node);
+    fl__password_files_set_server(&logins->files, node, node->server);
     return FL_OK;
 }
 
@@ -165,9 +175,33 @@ static void close_server(struct fl__life_node *node)
     if (redis_of(node->life)->feed_history)
         fl__sim_feed_history_look(redis_of(node->life)->feed_history, node);
     fl__pauses_mark(node);
+    fl__password_files_set_server(&redis_of(node->life)->logins.files, node, NULL);
     fl_server_close(node->server, fl__node_closed, node);
     node->server = NULL;
 }
+
+/* node->server stays NULL, because the other modules expect a keyspace there. */
+static int open_witness(struct fl__life_node *node, const struct fl_node_options *options)
+{
+    struct fl_server *server = NULL;
+    const int error = open_any_server(node, options, &server);
+    if (error == FL_OK)
+        fl__password_files_set_server(&redis_of(node->life)->logins.files, node, server);
+    return error;
+}
+
+static void close_witness(struct fl__life_node *node)
+{
+    struct fl__password_files *files = &redis_of(node->life)->logins.files;
+    struct fl_server *server = files->servers[node->number];
+    if (node->life->disaster.left > 0 && !node->life->is_over)
+        fl__disaster_note_stop(node);
+    fl__password_files_set_server(files, node, NULL);
+    fl_server_close(server, fl__node_closed, node);
+}
+
+/* A witness votes with its file and its options. So in runs with passwords it is a whole server. */
+static const struct fl__tenant witness_tenant = {.open = open_witness, .close = close_witness};
 
 static void begin(struct fl_sim_life *life)
 {
@@ -184,6 +218,11 @@ static void begin(struct fl_sim_life *life)
         fl__logins_open(&redis->logins, redis);
     if (!fl__leases_are_unsafe(life) && !life->options->lasting_faults)
         redis->feed_plan = fl__sim_feed_plan_draw(life->plan.seed);
+    if (redis->logins.redis)
+        life->witness_tenant = &witness_tenant;
+    const bool sets_policy = redis->feed_plan.has_feed || fl__eviction_workload_is_drawn(life->plan.seed);
+    if (redis->logins.redis && !sets_policy)
+        fl__eviction_options_draw(&redis->eviction_options, life);
     if (redis->feed_plan.has_feed)
         redis->feed_history = fl__sim_feed_history_create(life, &redis->feed_plan);
     if (redis->feed_plan.has_outage) {
@@ -289,6 +328,15 @@ static void check_service(struct fl_sim_life *life, uint32_t probed)
     fl__service_check(life, probed);
     if (life->lasting.has_sentinel_clients)
         fl__sentinel_clients_check(redis_of(life)->sentinel_clients, life, redis_of(life)->io);
+}
+
+static void check_turn(struct fl_sim_life *life)
+{
+    struct fl__redis *redis = redis_of(life);
+    fl__repair_costs_check(life);
+    if (redis->logins.redis)
+        fl__password_model_look(&redis->logins.model);
+    fl__eviction_options_look(&redis->eviction_options);
 }
 
 /* ------------------------------------------------------------------------------------------------ reading */
@@ -484,7 +532,10 @@ static bool settle(struct fl_sim_life *life)
         complete += has_read_all(life, n);
         missing += fl__life_counts(&life->nodes[n]) && !has_read_all(life, n);
     }
-    return complete > 0 && missing == 0 && are_workloads_over(redis_of(life)) && have_heard_all(life);
+    if (complete == 0 || missing > 0 || !are_workloads_over(redis_of(life)) || !have_heard_all(life))
+        return false;
+    return fl__logins_are_over(&redis_of(life)->logins) &&
+           fl__eviction_options_are_settled(&redis_of(life)->eviction_options);
 }
 
 /* ------------------------------------------------------------------------------------------------ verdict */
@@ -574,6 +625,7 @@ static void replace_clients(struct fl_sim_life *life)
 {
     struct fl__redis *redis = redis_of(life);
     const struct fl__inventory_model model = redis->inventory_model;
+    const struct fl__password_entries entries = redis->logins.model.entries;
     struct fl__sim_feed_position positions[FL__SIM_FEED_READERS];
     memcpy(positions, redis->feed_positions, sizeof positions);
     for (uint32_t list = 0; redis->latest_index > 0 && list < life->plan.key_count; list++)
@@ -582,6 +634,7 @@ static void replace_clients(struct fl_sim_life *life)
     end(life);
     begin(life);
     redis_of(life)->inventory_model = model;
+    fl__logins_inherit(&redis_of(life)->logins, &entries);
     memcpy(redis_of(life)->feed_positions, positions, sizeof positions);
 }
 
@@ -611,7 +664,7 @@ const struct fl__tenant fl__redis_tenant = {
     .strike_after_verdict = strike_after_verdict,
     .probe = probe,
     .probe_state = probe_state,
-    .check_repairs = fl__repair_costs_check,
+    .check_turn = check_turn,
     .check_service = check_service,
     .settle = settle,
     .state = state,

@@ -7,6 +7,7 @@
 
 #include "sim/common/chance.h"
 #include "sim/common/history.h"
+#include "sim/majorities/eviction_options.h"
 #include "sim/nodes/life.h"
 #include "sim/service/sentinel.h"
 #include "sim/workloads/client.h"
@@ -36,6 +37,7 @@ struct fl__redis {
     fl_time_us peace_at; /* When the faults ended. */
     struct fl__inventory_model inventory_model;
     struct fl__logins logins;
+    struct fl__eviction_options eviction_options;
     struct fl__sim_feed_plan feed_plan;
     struct fl__sim_feed_history *feed_history; /* NULL: this run has no feed. */
     struct fl__sim_feed_position feed_positions[FL__SIM_FEED_READERS];

@@ -36,6 +36,8 @@ void fl__workload_after(const struct fl__redis *redis, fl_time_us delay_us, stru
                         void (*step)(struct fl_io_op *timer), void *owner);
 /* Whether the faults have ended at least so long ago. */
 bool fl__workload_has_had_peace(const struct fl__redis *redis, fl_time_us peace_us);
+/* Whether the run's first cluster has the workload of eviction.c, which sets a policy of its own. */
+bool fl__eviction_workload_is_drawn(uint64_t seed);
 
 extern const struct fl__workload fl__acl_workload;
 extern const struct fl__workload fl__caching_workload;

@@ -1,10 +1,10 @@
 /* dismissed_users.c - administrators who have lost their access, and still try to change a node.
  *
  * An owner creates one user after the other, each with all rights, and dismisses it again: it deletes the
- * user, or takes its rights or its password, or switches it off. Each node has a visitor, which logs in as the
- * newest user while the node is ready. Once that user is dismissed, the visitor sends administrative calls, on
- * the connection that it has or on a new one. So a node that is cut off or restarts gets the calls of a user
- * whom its own log still admits. The workload runs together with logins.c, which closes the default user.
+ * user, or takes its rights or its password, or switches it off. Each node has a visitor, which logs in as
+ * the newest user while the node is ready. Once that user is dismissed, the visitor sends administrative
+ * calls, on the connection that it has or on a new one. So a node that is cut off or restarts gets the calls
+ * of a user whom its own log still admits. The workload runs with logins.c, which closes the default user.
  *
  *   L21  A call that was sent after its user's dismissal was acknowledged fails, and changes nothing on its
  *        node. MONITOR is among these calls, because it would show the writes that the node has missed.
