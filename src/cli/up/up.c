@@ -465,7 +465,7 @@ static bool begin_with_backup(struct up *up)
     return fl__cluster_save(cluster);
 }
 
-/* The first node is its own majority, and agrees on the password of its file. The others need that to join. */
+/* The first node is its own majority, and agrees on the password of its file. The others join with that. */
 static int wait_for_password(struct up *up)
 {
     int code = wait_for_leader(up);

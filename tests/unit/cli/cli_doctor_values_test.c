@@ -80,8 +80,8 @@ TEST(test_the_password_of_a_minority_names_the_voters_that_must_change)
 
 TEST(test_a_learner_has_no_vote)
 {
-    struct fl__exam *exam = make_files("AAAI");
-    exam->survey.views[3].voter = false;
+    struct fl__exam *exam = make_files("AAAII");
+    exam->survey.views[3].voter = exam->survey.views[4].voter = false;
     ASSERT_FOUND(exam, 4042);
     assert_says("2 of n1, n2 and n3 must");
 }
