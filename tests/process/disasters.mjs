@@ -195,7 +195,7 @@ async function moveAll() {
 }
 
 async function localClusters() {
-  const rest = `--port ${port + 20} --timeout 90s -- ${QUICK}`;
+  const rest = `--port ${port + 20} --timeout 90s -- ${QUICK} --password-file password`;
   try {
     await shell.must(`fairlead up --tls --restore a.backup --dir 'my cluster' ${rest}`);
     const authority = readFileSync(shell.path('my cluster/tls/ca.crt'), 'utf8');
