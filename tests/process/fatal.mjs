@@ -59,6 +59,7 @@ async function expectEqualStates() {
 async function skipsEverywhere() {
   await cli('set', 'before', '1');
   await cli('acl', 'setuser', 'app', 'on', '>app-secret', '~*', '+@all', '-fairlead|skip');
+  await cli('acl', 'setuser', 'rescue', 'on', '>rescue-secret', '+fairlead');
   // The right that this entry would grant must not count when the nodes check who may skip it.
   await run('cli', '--timeout', '10s', 'acl', 'setuser', 'app', '+fairlead|skip', '&fatal-entry');
   const index = await supervise(cluster.names);
@@ -84,7 +85,8 @@ async function skipsEverywhere() {
   await expect(1, /NOPERM/, 'skip', String(index), '--yes', '--user', 'app', '--password-file', secret('app'));
   await cluster.must('stop', 'n3', '--dir', directory);
   await expect(1, /applied on n3 \(no answer[^]*--force/, 'skip', String(index), '--yes');
-  await expect(0, /all nodes skip it[^]*done/, 'skip', String(index), '--yes', '--force');
+  await expect(0, /all nodes skip it[^]*done/, 'skip', String(index), '--yes', '--force',
+    '--user', 'rescue', '--password-file', secret('rescue'));
   await cluster.start('n3');
   assert.match(await cli('get', 'before'), /1/);
   assert.doesNotMatch(await cli('acl', 'list'), /fatal-entry/);

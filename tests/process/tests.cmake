@@ -173,6 +173,17 @@ endforeach()
 foreach(script archive_advice archive_faults archive_rotation archive_refusals archive_node archive_ownership)
     fl_process_test(${script}.mjs ${fairlead})
 endforeach()
+# Each scenario of these tests has 16 ports: see login_site.mjs.
+fl_process_test(password_members.mjs ${fairlead} PORT 26000)
+fl_process_test(password_restore.mjs ${fairlead} PORT 26200)
+fl_process_test(password_redis.mjs ${fairlead} PORT 26300)
+fl_process_test(login_no_quorum.mjs ${fairlead} PORT 26400)
+fl_process_test(eviction_options.mjs ${fairlead} PORT 26500)
+set(release_0_11_0 7643f628)
+fl_fixture(build/release-0.11.0 BARE COST 900 LOCKS compiler ENVIRONMENT JOBS=${jobs} COMMAND sh -c
+           "git cat-file -e $0 || exit 77 && tools/build-commit --unoptimized ${PROJECT_BINARY_DIR} $0 fairlead" ${release_0_11_0})
+fl_process_test(password_upgrade.mjs ${fairlead} ${PROJECT_BINARY_DIR}/commits/${release_0_11_0}/build-unoptimized/fairlead
+                PORT 26600 WITH NEEDS build/release-0.11.0)
 fl_process_test(archive_contents.mjs ${faulty})
 fl_process_test(archive_disks.mjs ${fairlead} OWN_PORTS)
 if(TARGET example_queue)
