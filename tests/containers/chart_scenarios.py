@@ -7,7 +7,7 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from clients import Login, Target, Writes, ask, http_get, trusting
+from clients import Login, Target, Writes, ask, http_get, trusting, wait_for_refusal
 from container import Container
 from helm import Release
 from image import Image
@@ -122,11 +122,26 @@ async def use_the_service(site: Site) -> None:
     expect("healthy" in await site.execute(PODS[0], "status"), "`fairlead status` does not work in a pod")
 
 
-async def restart_in_turn(site: Site) -> None:
+async def restart_in_turn(site: Site, values: dict[str, str]) -> None:
     before = {pod.interface.address for pod in site.pods.values()}
-    await site.release.upgrade({"podAnnotations.restarted": "once"})
+    await site.release.upgrade(values)
     expect(not before & {pod.interface.address for pod in site.pods.values()}, "a pod was not replaced")
     await site.expect_cluster("rolling restart", THREE)
+
+
+async def change_the_secret_and_the_policy(site: Site) -> None:
+    """The password changes as docs/server/users.md says. The same rolling restart brings an eviction policy."""
+    old, new = Login(site.login.password, site.login.tls), "another-password"
+    await site.execute(PODS[0], "cli", "ACL", "SETUSER", "default", f">{new}")
+    site.login.password = new
+    await site.kubernetes.apply({"kind": "Secret", "metadata": {"name": "another"},
+                                 "data": {"password": base64.b64encode(new.encode()).decode()}})
+    await restart_in_turn(site, {"password.existingSecret": "another", "config.password-overlap": "2",
+                                 "config.maxmemory-policy": "volatile-ttl"})
+    for name, pod in site.ready_pods().items():
+        await wait_for_refusal(pod, old)
+        policy = await ask(pod, site.login, "CONFIG", "GET", "maxmemory-policy")
+        expect(policy == ["maxmemory-policy", "volatile-ttl"], f"{name} has {policy}")
 
 
 async def lose_the_leaders_volume(site: Site) -> None:
@@ -150,7 +165,7 @@ async def life(image: Image, report: Report) -> None:
     await site.install({})
     await start_one_by_one(site)
     await use_the_service(site)
-    await restart_in_turn(site)
+    await change_the_secret_and_the_policy(site)
     await lose_the_leaders_volume(site)
     await grow_and_shrink(site)
 

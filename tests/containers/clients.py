@@ -100,6 +100,13 @@ async def ask(target: Target, login: Login, *words: str) -> Any:
         await asyncio.sleep(0.5)
 
 
+async def wait_for_refusal(target: Target, login: Login) -> None:
+    async def is_refused() -> bool:
+        return str(await ask(target, login, "DBSIZE")).startswith("WRONGPASS")
+
+    await until(f"{target.host} refuses the password", is_refused)
+
+
 async def http_get(address: Address, path: str, timeout_s: float = REPLY_TIMEOUT_S) -> tuple[int, str]:
     """Returns the status and the body. The status is 0 if there was no answer."""
     async def get() -> tuple[int, str]:

@@ -2,7 +2,7 @@
 import json
 from collections.abc import Callable
 
-from clients import Login, Target, Writes, ask, http_get, trusting
+from clients import Login, Target, Writes, ask, http_get, trusting, wait_for_refusal
 from compose_manual import FILE, Manual
 from image import Image
 from network import GATEWAY
@@ -72,10 +72,29 @@ async def answers(address: tuple[str, int]) -> bool:
     return (await http_get(address, "/livez"))[0] == 200
 
 
+async def change_the_password(site: Site) -> None:
+    """All containers see a file that is overwritten in place, so the new password needs no ACL SETUSER."""
+    old, new = Login(site.login.password, site.login.tls), Login("another-password", site.login.tls)
+    first = site.healthy_nodes()[NODES[0]]
+
+    async def is_accepted() -> bool:
+        return str(await ask(first, new, "DBSIZE")).isdigit()
+
+    await site.manual.run(f"echo {new.password} >secrets/password")
+    await until("the new password works", is_accepted)
+    expect(str(await ask(first, old, "DBSIZE")).isdigit(), "the old password has no overlap")
+    site.login.password = new.password
+    expect(await ask(first, new, "ACL", "SETUSER", "default", f"<{old.password}") == "OK", "the revocation fails")
+    for node in site.healthy_nodes().values():
+        await wait_for_refusal(node, old)
+    await site.expect_cluster("new password", THREE)
+
+
 async def compose(image: Image, report: Report) -> None:
     site = Site(image, report)
     await site.start()
     await connect_from_the_host(site)
+    await change_the_password(site)
     await site.manual.follow("Stop the cluster")
     await site.expect_cluster("restart of all nodes", THREE)
     await site.manual.follow("A lost volume")
