@@ -155,7 +155,7 @@ fl_floor(tls LINK PkgConfig::openssl)
 fl_floor(log LINK PkgConfig::xxhash)
 fl_floor(host LINK PkgConfig::xxhash)
 fl_floor(base LINK PkgConfig::xxhash)
-set(library_base "/(describe|faults|number|pack_format|search|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
+set(library_base "/(describe|faults|number|pack_format|search|sha256|sha_blocks|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
 if(TARGET fl_base AND TARGET PkgConfig::cjson)
     target_link_libraries(fl_base PUBLIC PkgConfig::cjson)
 elseif(TARGET fl_base)

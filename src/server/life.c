@@ -23,6 +23,7 @@
 #include "keyspace/store/store.h"
 #include "server/admin/drain.h"
 #include "server/admin/fatal.h"
+#include "server/admin/join_gate.h"
 #include "server/admin/node_commands.h"
 #include "server/admin/password_reset.h"
 #include "server/admin/password_rotation.h"
@@ -548,7 +549,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
         fl__node_commands_attach(server);
         fl__local_values_publish(server);
     }
-    if (is_for_redis && fl__counts_attach(server) != FL_OK)
+    if (is_for_redis && (fl__counts_attach(server) != FL_OK || fl__join_gate_attach(server) != FL_OK))
         return fl__server_report(report, FL_ENOMEM, "memory could not be allocated");
     if (fl_node_zone(server->node, server->settings.zone) != FL_OK)
         return fl__server_report(report, FL_EINVAL, "a zone has only letters, digits, '-', '_' and '.'");

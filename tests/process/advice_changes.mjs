@@ -161,7 +161,7 @@ async function buildsDiffer(site) {
   await site.found();
   site.fault('n4', 'scripts', 'abcd');
   await site.join('n4');
-  await site.awaitLine('n4', /was not added to the cluster: .*Lua scripts differently/);
+  await site.awaitLine('n4', /was not added to the cluster.*Lua scripts differently/);
   const refusal = await site.expect(1, /FL2013[^]*leave n4 with other data/, 'member', 'add', 'n4', site.peer('n4'));
   await site.expect(1, /FL2005/, 'member', 'replace', 'n3', 'n4', site.peer('n4')); // That danger is named first.
   assert.doesNotMatch(await site.paste(refusal, 'doctor'), /FL4060/);

@@ -155,7 +155,7 @@ async function rejoinsAfterAnOutage(site) {
   await site.loseDisk('n1');
   await site.stop('n3');
   site.startNode('n1', ['--join', site.address('n2'), '--replace', '--advertise', site.place('n1').host]);
-  await site.awaitLine('n1', /was not added/);
+  await site.awaitLine('n1', /waits for a leader|was not added|waits to be added/);
   await site.stop('n2');
   const uptime = async () => JSON.parse((await site.cli('n1', 'fairlead', 'status')).stdout).uptime_us;
   const before = await uptime();

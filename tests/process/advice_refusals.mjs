@@ -38,7 +38,7 @@ async function twoDisksAreLost(site) {
   await Promise.all([site.loseDisk('n1'), site.loseDisk('n2')]);
   site.startNode('n1', ['--join', site.address('n3'), '--replace', '--advertise', site.place('n1').host]);
   for (site.asked of [['n1', 'n3'], ['n3', 'n1']]) {
-    await site.finding(4022, /n1 has lost its data/);
+    await site.finding(4038, /n1 has not joined[^]*waits for a leader: n3 has the cluster's data/);
     await site.finding(4002, /2 of 3 up[^]*recover/, [4013]);
   }
 
@@ -50,7 +50,7 @@ async function twoDisksAreLost(site) {
   const refused = await site.finding(4032, /n3 refuses n1: they belong to different clusters/, [4001, 4008]);
   assert.doesNotMatch(await site.finding(4002, /follow FL4032/), /recover|--join/);
   await expectNoFalseCause(site);
-  await site.rejoin('n1', refused.replace(':PORT', `:${site.place('n3').port}`));
+  await site.rejoin('n1', refused);
   await site.expect(0, /2 of 2 up/, 'status');
   assert.match((await site.cli('n1', 'get', 'kept')).text, /yes/);
   await site.healthy(4002, 4022, 4032);
@@ -110,7 +110,7 @@ async function oldNodeMeetsRestoredOne(site) {
   site.startNode('n1');
   site.asked = ['n1'];
   const advice = await site.finding(4032, /different clusters[^]*keep its old one/, [4008]);
-  assert.equal(optionsIn(advice)[1], site.address('n3'));
+  assert.equal(optionsIn(advice)[1], site.peer('n3'));
   await until('n1 says that it is refused', async () =>
     /n1 is refused by the other members.*FL3008/.test((await site.cli('n1', 'get', 'kept')).text), WAITING);
   assert.doesNotMatch(await site.finding(4002, /follow FL4032/), /recover/);

@@ -55,6 +55,12 @@ export class Scene extends Operator {
     return this.situation.contacts(this).join();
   }
 
+  // The value of --join: the peer ports of the same nodes.
+  get peerContacts() {
+    return this.situation.contacts(this).map((address) => address.split(':'))
+      .map(([host, port]) => `${host === this.inner ? this.outer : host}:${Number(port) + 1}`).join();
+  }
+
   // Whether a command can connect to this working node.
   reaches(name) {
     return this.situation.announced === 'open' || this.situation.contacts(this).includes(this.address(name));
@@ -98,7 +104,7 @@ export class Scene extends Operator {
   async startSpare() {
     const name = `spare-${this.places.size}`;
     await this.call('ACL', 'SETUSER', 'default', '-fairlead|member');
-    this.startNode(name, `--join ${this.working.map((each) => this.address(each))}`);
+    this.startNode(name, `--join ${this.working.map((each) => this.peer(each))}`);
     await until(`${name} runs`, () => this.statusOf(name), this.waiting);
     return name;
   }

@@ -304,7 +304,7 @@ export const ROWS = {
       await scene.call('ACL', 'SETUSER', 'default', '+@all');
       return 'joiner';
     },
-    line: (scene, name) => scene.serveLine(name, `--join ${scene.contacts} --learner`),
+    line: (scene, name) => scene.serveLine(name, `--join ${scene.peerContacts} --learner`),
     history: /./,
     runsUntil: async (scene, result, name) => (await scene.statusOf(name))?.ready,
     async after(scene, name) {

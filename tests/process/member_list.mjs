@@ -134,14 +134,15 @@ async function replacesItselfWithThePassword() {
   const misnamed = { ...n2, name: 'n4' };
   startNode(misnamed, three);
   await until('the wrong name is noticed', async () => /not added/.test((await statusOf(n2)).waiting));
-  assert.match((await statusOf(n2)).waiting, /named n4, but .* belongs to the member n2.*--name n2/);
+  assert.match((await statusOf(n2)).waiting, /named n4, but .* belongs to the member n2.*with the name n2/);
   const { text } = await fairlead('doctor', ...at(n1));
   assert.match(text,
     /n2 does not answer.*\n.*the node there is named n4\n(.*does not hear from it either\n)?.*--name n2/);
   assert.doesNotMatch(text.split('\nwarning: ')[0], /replace/); // A busy machine adds warnings, with other advice.
   await lose([misnamed]);
   startNode(n2, three, { password: 'other-password' });
-  await awaitWaiting(n2, /cannot log in to n[13]/);
+  if (values.tls) await awaitVoters(three); // The certificate takes the place of the password.
+  else await awaitWaiting(n2, /cannot join through n[13] .* does not accept this node's password/);
   await stop([n2]);
   startNode(n2, three);
   await settle(three);

@@ -250,7 +250,7 @@ const cases = {
     return site;
   },
 
-  // The data nodes require TLS of their clients, and the witness lacks that setting. Each message names the option.
+  // The data nodes require TLS of their clients, and the witness lacks that setting. It joins all the same.
   async settings(site = new Site('settings', ['n1', 'n2', 'w'])) {
     const [n1, n2, w] = site.founders;
     const [tls, config, saved] = ['tls', 'w.conf', 'saved'].map((name) => join(site.root, name));
@@ -272,14 +272,14 @@ const cases = {
 
     await w.job.stop('SIGTERM');
     renameSync(w.dir, saved);
-    launch(w, '--config', config);
-    await awaitLog(w, /cannot log in to .* Start this node with --tls-clients required/);
+    launch(w, '--config', config, '--tls-peers', 'off');
+    await awaitLog(w, /waits for n1 at /);
     assert.match(await (await web(w, '/readyz?verbose')).text(), /leader: none is known; check that the data nodes/);
     for (const verb of ['status', 'doctor'])
       assert.match((await program.command(verb, ...atN1)).stdout, /or waits to join: see its log, or \/readyz/);
     await w.job.stop('SIGTERM');
-    const joining = serveWords({ name: 'w', port: w.port, dir: w.dir, join: `127.0.0.1:${n1.port}`, ...site.options });
-    assert.match((await program.command(...joining)).stderr, /do +start this node with --tls-clients required/);
+    launch(w, '--config', config);
+    await site.waitFor('w has joined', async () => (await program.command('status', ...atN1)).code === 0);
 
     await stopAll();
     const text = await program.must('recover', '--dir', saved, '--yes');
@@ -298,7 +298,7 @@ const cases = {
     await site.lose(w);
     site.options = { passwordFile: undefined };
     site.launch(w);
-    await site.waitFor('w names the option', () => /Start this node with --password-file/.test(site.log(w)));
+    await site.waitFor('w names the cause', () => /this node has no password file/.test(site.log(w)));
     return site;
   },
 

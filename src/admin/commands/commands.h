@@ -24,5 +24,7 @@ FL_MUST_USE bool fl__admin_parse_numbers(const struct fl__bytes *args, uint32_t 
                                          struct fl__reply *reply, uint64_t *out);
 void fl__admin_end_inspection(void *call, int result);
 void fl__admin_reply_hex(struct fl__reply *reply, uint64_t value);
+/* The word with which FAIRLEAD MEMBER names a refusal, such as "is-up". */
+const char *fl__admin_refusal_word(enum fl_change_refusal why);
 
 #endif

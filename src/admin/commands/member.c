@@ -55,6 +55,11 @@ static const char *const reasons[] = {
     [FL_CHANGE_WITNESS_LEARNER] = "witness-learner",
 };
 
+const char *fl__admin_refusal_word(enum fl_change_refusal why)
+{
+    return why < sizeof reasons / sizeof reasons[0] ? reasons[why] : "other";
+}
+
 /* ---------------------------------------------------------------------------------------------- the words */
 
 /* A change with the texts that it points to. */
@@ -142,12 +147,11 @@ static void write_outcome(struct fl__reply *reply, const char *result,
     char text[ANSWER_SIZE], now[WITNESSES_SIZE], then[WITNESSES_SIZE];
     write_witnesses(now, outcome->witnesses_now, outcome->witnesses_up_now);
     write_witnesses(then, outcome->witnesses_then, outcome->witnesses_up_then);
-    bool is_refusal = outcome->why < sizeof reasons / sizeof reasons[0];
     snprintf(
         text, sizeof text,
         "{\"result\":\"%s\",\"why\":\"%s\",\"member\":\"%s\",\"index\":%" PRIu64
         ",\"now\":{\"voters\":%u,\"up\":%u,\"needed\":%u%s},\"then\":{\"voters\":%u,\"up\":%u,\"needed\":%u%s}}",
-        result, is_refusal ? reasons[outcome->why] : "other", outcome->member, outcome->index,
+        result, fl__admin_refusal_word(outcome->why), outcome->member, outcome->index,
         (unsigned)outcome->voters_now, (unsigned)outcome->up_now, (unsigned)outcome->needed_now, now,
         (unsigned)outcome->voters_then, (unsigned)outcome->up_then, (unsigned)outcome->needed_then, then);
     fl__reply_text(reply, text);

@@ -6,13 +6,23 @@
 
 #include <fairlead/discovery.h>
 
+#include "host/net/frame.h"
+
 struct fl__probe;
 
 /* How far a request to be added has got. */
 struct fl__join_progress {
     bool is_added;
     enum fl_change_refusal refusal; /* Of the latest answer. */
-    char why[512];                  /* Until it is added: what the node waits for. */
+    bool is_refused; /* By the leader or for its login, and for a reason that will not pass by itself. */
+    char why[512];   /* Until it is added: what the node waits for. */
+};
+
+/* What a node asks for. */
+struct fl__join_request {
+    bool is_learner;
+    bool only_adds; /* It does not replace a member of its name. */
+    struct fl__join_login login;
 };
 
 /* Valid when zeroed. */
@@ -25,7 +35,7 @@ struct fl__peer_join {
 
 /* Takes an answer, or asks again if that is due. `plan` has the contacts; NULL: there are none now. */
 void fl__peer_join_step(struct fl__peer_join *join, struct fl_node *node,
-                        const struct fl_discovery_plan *plan, bool is_learner,
+                        const struct fl_discovery_plan *plan, const struct fl__join_request *request,
                         struct fl__join_progress *progress);
 /* Before the node is closed. */
 void fl__peer_join_end(struct fl__peer_join *join);

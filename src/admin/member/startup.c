@@ -9,6 +9,7 @@
  *       added with it. Entries are given up only for the cluster that has sent them, or for a successor. */
 #include "admin/member/startup.h"
 
+#include "base/sha256.h"
 #include "host/common/options.h"
 #include "host/common/report.h"
 #include "host/members/discovery_rules.h"
@@ -19,9 +20,10 @@
 #include <stdio.h>
 #include <string.h>
 
+_Static_assert(FL__JOIN_HASH_SIZE == FL__SHA256_TEXT_SIZE, "a login has room for the hash");
+
 #define STEP_US ((fl_time_us)20000)
 #define EXAMINE_US ((fl_time_us)250000)
-#define CHECK_AGAIN_US ((fl_time_us)5000000) /* Each failed login is a line in a member's audit log. */
 #define SETTLE_US ((fl_time_us)1000000)      /* A reason is logged once it has lasted so long. */
 #define EARLY_SETTLE_US ((fl_time_us)200000) /* The same with warns_early, at first. */
 #define WARN_US ((fl_time_us)15000000)       /* A wait of this length is a warning, whatever its reasons, */
@@ -49,8 +51,8 @@ static void show_waiting(struct fl__startup *startup, const char *why)
         startup->warn_at = startup->reason_since + WARN_US;
     }
     (void)snprintf(startup->waiting, sizeof startup->waiting, "%s", why);
-    if (settings->hooks.on_waiting)
-        settings->hooks.on_waiting(settings->context, why);
+    if (settings->on_waiting)
+        settings->on_waiting(settings->context, why);
 }
 
 static void log_waiting(struct fl__startup *startup)
@@ -66,8 +68,8 @@ static void log_waiting(struct fl__startup *startup)
     memcpy(startup->logged, startup->waiting, sizeof startup->logged);
     if (is_long)
         startup->warn_at = now + REPEAT_US;
-    const bool is_refused = startup->progress.refusal > FL_CHANGE_BUSY;
-    say(startup, is_early || is_long || is_refused ? FL_LOG_WARN : FL_LOG_INFO, startup->waiting);
+    say(startup, is_early || is_long || startup->progress.is_refused ? FL_LOG_WARN : FL_LOG_INFO,
+        startup->waiting);
 }
 
 static int start_discovery(struct fl__startup *startup, const struct fl_node_options *options,
@@ -83,9 +85,12 @@ static int start_discovery(struct fl__startup *startup, const struct fl_node_opt
         .quiet_us = settings->quiet_us,
     };
     const int result = fl_discovery_start(&startup->discovery, startup->io, options, &discovery, report);
-    if (result == FL_OK && settings->is_learner)
-        fl__discovery_set_learner(startup->discovery);
-    return result;
+    if (result != FL_OK)
+        return result;
+    struct fl__sightings *sightings = fl__discovery_sightings(startup->discovery);
+    sightings->is_learner = settings->is_learner;
+    sightings->login = settings->login;
+    return FL_OK;
 }
 
 static void on_discovery_closed(void *context)
@@ -99,12 +104,9 @@ static void on_discovery_closed(void *context)
 /* Ends all questions to other nodes. */
 static void enter_phase(struct fl__startup *startup, enum fl__startup_phase phase)
 {
-    const struct fl__startup_settings *settings = startup->settings;
     startup->phase = phase;
-    startup->is_asking = startup->is_checking = false;
+    startup->is_asking = false;
     fl__peer_join_end(&startup->peer_join);
-    if (settings && settings->hooks.end_requests)
-        settings->hooks.end_requests(settings->context);
     if (!startup->discovery)
         return;
     startup->is_discovery_closing = true;
@@ -112,21 +114,14 @@ static void enter_phase(struct fl__startup *startup, enum fl__startup_phase phas
     startup->discovery = NULL;
 }
 
-static enum fl__join_admission check_admission(struct fl__startup *startup, struct fl_discovery_plan *plan)
-{
-    const struct fl__startup_settings *settings = startup->settings;
-    if (!settings->hooks.check_admission)
-        return FL__ADMISSION_GRANTED;
-    if (now_of(startup) < startup->check_at)
-        return FL__ADMISSION_PENDING;
-    const enum fl__join_admission admission = settings->hooks.check_admission(settings->context, plan);
-    startup->is_checking = admission == FL__ADMISSION_PENDING;
-    if (!startup->is_checking)
-        startup->check_at = now_of(startup) + CHECK_AGAIN_US;
-    return admission;
-}
-
 /* ---------------------------------------------------------------------------------- before the node opens */
+
+void fl__startup_show_login(struct fl__startup_settings *settings, const char *password)
+{
+    settings->login = (struct fl__join_login){.is_shown = true};
+    if (password && password[0] != '\0')
+        fl__sha256_text(fl__bytes_of(password), settings->login.hash);
+}
 
 int fl__startup_begin(struct fl__startup *startup, struct fl_io *io, const struct fl_node_options *options,
                       const struct fl__startup_settings *settings, struct fl_error_report *report)
@@ -148,18 +143,13 @@ int fl__startup_begin(struct fl__startup *startup, struct fl_io *io, const struc
     return result;
 }
 
-/* L1. While an admission is checked, the plan stays the one that is being checked. */
+/* L1: the plan says to join only once the cluster has admitted the node. */
 static bool has_plan(struct fl__startup *startup)
 {
-    struct fl_discovery_plan *plan = &startup->plan;
-    if (!startup->is_checking)
-        fl_discovery_plan(startup->discovery, plan);
-    const enum fl__join_admission admission = plan->step == FL_DISCOVERY_JOIN ? check_admission(startup, plan)
-                                              : plan->step == FL_DISCOVERY_WAIT ? FL__ADMISSION_REFUSED
-                                                                                : FL__ADMISSION_GRANTED;
-    if (admission == FL__ADMISSION_REFUSED)
-        show_waiting(startup, plan->why);
-    return admission == FL__ADMISSION_GRANTED;
+    fl_discovery_plan(startup->discovery, &startup->plan);
+    if (startup->plan.step == FL_DISCOVERY_WAIT)
+        show_waiting(startup, startup->plan.why);
+    return startup->plan.step != FL_DISCOVERY_WAIT;
 }
 
 static void end_discovery(struct fl__startup *startup, const char *line)
@@ -198,6 +188,8 @@ void fl__startup_use(struct fl__startup *startup, struct fl_node_options *option
         return;
     fl_discovery_use(&startup->plan, options);
     startup->plan.join.is_learner = startup->settings->is_learner;
+    if (startup->settings->only_adds)
+        startup->plan.join.replaces = NULL;
 }
 
 /* ------------------------------------------------------------------------------------------ while it runs */
@@ -225,23 +217,19 @@ static bool start_over(struct fl__startup *startup, const char *cause)
 }
 
 /* Whether the cluster of the plan is known to descend from the node's. */
-static bool is_successor(struct fl__startup *startup, struct fl_discovery_plan *plan,
-                         const uint8_t own_id[16])
+static bool is_successor(const struct fl_discovery_plan *plan, const uint8_t own_id[16])
 {
-    if (check_admission(startup, plan) != FL__ADMISSION_GRANTED)
-        return false;
     for (uint32_t k = 0; k < plan->ancestry.count; k++)
         if (memcmp(plan->ancestry.cluster_ids[k], own_id, 16) == 0)
             return true;
     return false;
 }
 
-static void meet_other_cluster(struct fl__startup *startup, struct fl_discovery_plan *plan,
+static void meet_other_cluster(struct fl__startup *startup, const struct fl_discovery_plan *plan,
                                const struct fl_node_status *status)
 {
     char why[sizeof startup->waiting];
-    if (startup->directory.is_marked &&
-        (status->last == 0 || is_successor(startup, plan, status->cluster_id)) &&
+    if (startup->directory.is_marked && (status->last == 0 || is_successor(plan, status->cluster_id)) &&
         start_over(startup, "the listed nodes have another cluster now"))
         return;
     (void)snprintf(
@@ -260,10 +248,10 @@ static void ask_leader(struct fl__startup *startup, const struct fl_discovery_pl
     struct fl_node_join join;
     const bool joins = fl_node_joins(startup->node, &join);
     (void)joins; /* A founder that has come too late asks too. */
-    if (settings->hooks.ask_leader)
-        settings->hooks.ask_leader(settings->context, plan, &startup->progress);
-    else
-        fl__peer_join_step(&startup->peer_join, startup->node, plan, join.is_learner, &startup->progress);
+    const struct fl__join_request request = {.is_learner = join.is_learner,
+                                             .only_adds = settings->only_adds && !join.replaces,
+                                             .login = settings->login};
+    fl__peer_join_step(&startup->peer_join, startup->node, plan, &request, &startup->progress);
 }
 
 /* A founder usually gets its log from the bootstrap. It asks to be added only if the others have a leader
@@ -296,8 +284,20 @@ static void step_joining(struct fl__startup *startup)
         return;
     }
     show_waiting(startup, status.ready || progress->is_added ? "" : progress->why);
-    if (!startup->settings->hooks.ask_leader)
-        log_waiting(startup);
+    log_waiting(startup);
+}
+
+/* Compares the list with the members from now on, and gives its addresses as hints. */
+static bool watch_list(struct fl_node *node, const struct fl__startup_settings *settings)
+{
+    if (fl__unlisted_watch(node, settings->members, settings->member_count) != FL_OK ||
+        fl__rivals_watch(node, settings->members, settings->member_count) != FL_OK)
+        return false;
+    for (uint32_t k = 0; k < settings->member_count; k++) {
+        const int result = fl_node_locate(node, settings->members[k].name, settings->members[k].address);
+        (void)result; /* The list may name nodes that are no members. */
+    }
+    return true;
 }
 
 int fl__startup_opened(struct fl__startup *startup, struct fl_node *node,
@@ -306,14 +306,9 @@ int fl__startup_opened(struct fl__startup *startup, struct fl_node *node,
     const struct fl__startup_settings *settings = startup->settings;
     struct fl_node_status status;
     startup->node = node;
-    if (fl__unlisted_watch(node, settings->members, settings->member_count) != FL_OK ||
-        fl__rivals_watch(node, settings->members, settings->member_count) != FL_OK ||
-        (settings->accepts_joins && fl__joins_accept(node) != FL_OK))
+    if ((!settings->has_only_contacts && !watch_list(node, settings)) ||
+        (settings->accepts_joins && fl__joins_accept(node, NULL, NULL) != FL_OK))
         return fl__report(report, FL_ENOMEM, "%s", fl_error_text(FL_ENOMEM));
-    for (uint32_t k = 0; k < settings->member_count; k++) {
-        const int result = fl_node_locate(node, settings->members[k].name, settings->members[k].address);
-        (void)result; /* The list may name nodes that are no members. */
-    }
     const bool needs_adding = fl_discovery_needs_adding(node);
     startup->phase = FL__STARTUP_MEMBER;
     if (!needs_adding && !startup->directory.is_marked)
@@ -326,7 +321,6 @@ int fl__startup_opened(struct fl__startup *startup, struct fl_node *node,
         fl__join_directory_mark(&startup->directory);
     startup->phase = FL__STARTUP_JOINING;
     startup->is_asking = fl_node_joins(node, NULL);
-    startup->check_at = 0;
     return FL_OK;
 }
 
@@ -373,13 +367,22 @@ void fl__startup_finish(struct fl__startup *startup)
         (void)fl__startup_pause(startup);
 }
 
+static bool is_turned_away(const struct fl__startup *startup)
+{
+    return startup->settings->has_only_contacts && startup->discovery && !startup->is_locked &&
+           fl__sightings_is_turned_away(fl__discovery_sightings(startup->discovery));
+}
+
 int fl__startup_discover(struct fl__startup *startup)
 {
     while (startup->phase != FL__STARTUP_READY) {
         fl__startup_step(startup);
-        if (!fl__startup_pause(startup)) {
+        const bool is_refused = is_turned_away(startup);
+        if (is_refused) /* The answer may have come after the step's plan, while the step waited for the disk. */
+            (void)has_plan(startup);
+        if (is_refused || !fl__startup_pause(startup)) {
             fl__startup_finish(startup);
-            return FL_ESTOPPED;
+            return is_refused ? FL_EREFUSED : FL_ESTOPPED;
         }
     }
     return FL_OK;

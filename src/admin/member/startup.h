@@ -18,26 +18,6 @@
 #include "admin/member/directory.h"
 #include "admin/member/peer_join.h"
 
-enum fl__join_admission {
-    FL__ADMISSION_PENDING,
-    FL__ADMISSION_GRANTED,
-    FL__ADMISSION_REFUSED,
-};
-
-/* Each hook may be NULL, and gets the settings' context. */
-struct fl__startup_hooks {
-    /* The reason for the node's wait has changed. Empty: it does not wait. */
-    void (*on_waiting)(void *context, const char *why);
-    /* Asks in the background whether the plan's cluster admits this node, and is polled for the result.
-     * Granted, it sets the plan's ancestry; refused, its `why`. NULL: the answer on the peer port counts. */
-    enum fl__join_admission (*check_admission)(void *context, struct fl_discovery_plan *plan);
-    /* Takes the place of fl__peer_join_step(), and logs the reasons itself. */
-    void (*ask_leader)(void *context, const struct fl_discovery_plan *plan,
-                       struct fl__join_progress *progress);
-    /* Ends what the last two have begun. */
-    void (*end_requests)(void *context);
-};
-
 struct fl__startup_settings {
     struct fl_node_member members[FL_MEMBERS_MAX];
     uint32_t member_count;
@@ -45,7 +25,13 @@ struct fl__startup_settings {
     fl_time_us quiet_us;
     bool never_bootstraps, is_learner, accepts_joins;
     bool warns_early; /* The first reasons for a wait are warnings, because the log may show nothing else. */
-    struct fl__startup_hooks hooks;
+    /* The list does not describe the cluster: it only names some members to ask, as `serve --join` does. Then
+     * it gives no address hints, and a cluster that turns the node away ends the discovery. */
+    bool has_only_contacts;
+    bool only_adds;              /* The node does not replace a member of its name. */
+    struct fl__join_login login; /* A server's: see fl__startup_show_login(). */
+    /* The reason for the node's wait has changed. Empty: it does not wait. May be NULL. */
+    void (*on_waiting)(void *context, const char *why);
     void *context;
 };
 
@@ -69,9 +55,8 @@ struct fl__startup {
     struct fl_discovery *discovery; /* NULL once it is closed, or closing. */
     bool is_discovery_closing;
     struct fl_discovery_plan plan; /* Before the node opens. WAIT also if the directory is used. */
-    fl_time_us examine_at, check_at;
-    bool is_checking; /* check_admission() is pending. */
-    bool is_locked;   /* Another process works on the directory. */
+    fl_time_us examine_at;
+    bool is_locked; /* Another process works on the directory. */
     struct fl_node *node;
     bool is_asking; /* The node asks the leader to add it. */
     struct fl__peer_join peer_join;
@@ -80,6 +65,8 @@ struct fl__startup {
     fl_time_us waiting_since, reason_since, warn_at;
 };
 
+/* Makes the node join as a server, with its certificate or else this password, which may be NULL. */
+void fl__startup_show_login(struct fl__startup_settings *settings, const char *password);
 /* Waits for the disk. The settings and options->directory must outlive the startup. Errors: those of
  * fl_discovery_start(). */
 FL_MUST_USE int fl__startup_begin(struct fl__startup *startup, struct fl_io *io,
@@ -88,7 +75,8 @@ FL_MUST_USE int fl__startup_begin(struct fl__startup *startup, struct fl_io *io,
                                   struct fl_error_report *report);
 /* Until the node is open it waits for the disk, so it is not for callbacks then. */
 void fl__startup_step(struct fl__startup *startup);
-/* Runs the engine and the steps until the phase is READY. FL_ESTOPPED: the engine was asked to stop. */
+/* Runs the engine and the steps until the phase is READY. FL_ESTOPPED: the engine was asked to stop.
+ * FL_EREFUSED, only with has_only_contacts: they turn the node away, and `waiting` says why. */
 FL_MUST_USE int fl__startup_discover(struct fl__startup *startup);
 /* Sets how the node bootstraps or joins, if it does. The options then point into *startup. */
 void fl__startup_use(struct fl__startup *startup, struct fl_node_options *options);

@@ -79,7 +79,7 @@ bool fl__rules_refusal_blames(const struct fl__survey *survey, const struct fl__
 static void say_join_options(struct fl__findings *out, const struct fl__survey *survey,
                              const struct fl__view *view, const struct fl__view *other)
 {
-    char host[FL_ADDRESS_MAX] = "HOST", address[FL_ADDRESS_MAX + 8], word[FL__WORD_SIZE];
+    char word[FL__WORD_SIZE];
     if (fl__absence_joins_by_list(survey)) {
         fl__finding_say(
             out, "do",
@@ -88,14 +88,12 @@ static void say_join_options(struct fl__findings *out, const struct fl__survey *
             other->name, view->name, view->last > 0 ? " (keep its old one)" : "");
         return;
     }
-    (void)!fl_address_split(other->peer, host, NULL);
-    snprintf(address, sizeof address, strchr(host, ':') != NULL ? "[%s]:PORT" : "%s:PORT", host);
     fl__finding_say(
         out, "do",
-        "if the cluster of %s was recovered or restored, start %s with an empty directory%s, without --bootstrap and --cluster-id, and with the Redis address of %s:",
+        "if the cluster of %s was recovered or restored, start %s with an empty directory%s, without --bootstrap and --cluster-id, and with the peer address of %s:",
         other->name, view->name, view->last > 0 ? " (keep its old one)" : "", other->name);
     fl__finding_say(out, "", "--join %s",
-                    fl__shell_word(other->address[0] != '\0' ? other->address : address, word, sizeof word));
+                    fl__shell_word(other->peer[0] != '\0' ? other->peer : "HOST:PORT", word, sizeof word));
     fl__absence_say_advertise(out, survey, view);
 }
 

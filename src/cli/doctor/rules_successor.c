@@ -14,13 +14,13 @@
 
 #define LOST_WRITES "writes that only the stopped cluster has. Keep its directories, or a backup of it"
 
-/* The Redis address of the recovered node, as far as this cluster knows it. */
+/* The peer address of the recovered node, as far as this cluster knows it. */
 static const char *find_contact(const struct fl__survey *survey, const struct fl__view *informant)
 {
     if (informant->succession == FL_SUCCESSION_PREDECESSOR_RUNS)
-        return informant->address;
+        return informant->peer;
     const struct fl__view *view = fl__member_find(survey, informant->other_member);
-    return view != NULL && view->address[0] != '\0' ? view->address : "HOST:PORT";
+    return view != NULL && view->peer[0] != '\0' ? view->peer : "HOST:PORT";
 }
 
 static void say_joining(struct fl__findings *out, const struct fl__exam *exam, const char *contact)
@@ -40,7 +40,7 @@ static void say_joining(struct fl__findings *out, const struct fl__exam *exam, c
     if (fl__absence_joins_by_list(&exam->survey))
         return;
     fl__finding_say(
-        out, "", "%sleave out --bootstrap and --cluster-id, and add the Redis address of the recovered node:",
+        out, "", "%sleave out --bootstrap and --cluster-id, and add the peer address of the recovered node:",
         fl__lists_use(&exam->survey) == FL__LIST_USE_NONE
             ? ""
             : "with --members they need nothing else. Otherwise ");

@@ -149,13 +149,13 @@ static void add_bootstrap(struct words *words, const struct fl__cluster *cluster
     add_word(words, "--cluster-id", cluster->id);
 }
 
-/* The Redis ports of the others. */
+/* The peer ports of the other data nodes. */
 static void add_join(struct words *words, const struct fl__cluster *cluster, unsigned node)
 {
     for (unsigned i = 0; i < cluster->count; i++)
         if (i != node && !cluster->nodes[i].is_witness)
             fl__text_append(words->bootstrap, sizeof words->bootstrap, ",", "127.0.0.1:%u",
-                            fl__cluster_port(cluster, i));
+                            fl__cluster_port(cluster, i) + 1);
     add_word(words, "--join", words->bootstrap);
     add_word(words, "--replace", NULL); /* If its disk was lost; else there is nobody of its name. */
 }

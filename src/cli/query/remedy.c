@@ -74,17 +74,8 @@ char *fl__remedy_contact(const struct fl__survey *survey, const struct fl__view 
                          char out[FL_ADDRESS_MAX])
 {
     const struct fl__view *contact = find_contact(survey, joiner);
-    if (contact == NULL)
-        return fl__shell_word("HOST:PORT", out, FL_ADDRESS_MAX);
-    char host[FL_ADDRESS_MAX], address[FL_ADDRESS_MAX];
-    uint16_t port;
-    memcpy(address, contact->address, sizeof address);
-    /* An operator with a tunnel, or on the node's machine, asks at 127.0.0.1: the joiner cannot. */
-    if (fl_address_is_loopback(address) && !fl_address_is_loopback(contact->peer) &&
-        fl_address_split(contact->peer, host, NULL) > 0 &&
-        fl_address_split(contact->announced[0] != '\0' ? contact->announced : address, NULL, &port) > 0)
-        fl_address_join(address, host, port);
-    return fl__shell_word(address, out, FL_ADDRESS_MAX);
+    const bool is_known = contact != NULL && contact->peer[0] != '\0';
+    return fl__shell_word(is_known ? contact->peer : "HOST:PORT", out, FL_ADDRESS_MAX);
 }
 
 char *fl__remedy_advertise(const char *peer, char out[FL__REMEDY_SIZE])

@@ -17,7 +17,7 @@ char *fl__remedy_options(const struct fl__survey *survey, char out[FL__REMEDY_SI
 /* The options with which the next command logs in at this one node. */
 char *fl__remedy_options_at(const struct fl__survey *survey, const struct fl__view *view,
                             char out[FL__REMEDY_SIZE]);
-/* The Redis address that another machine gives to --join: the leader's, or that of another node that answers.
+/* The peer address that another machine gives to --join: the leader's, or that of another node that answers.
  * `joiner` is never chosen, and may be NULL. */
 char *fl__remedy_contact(const struct fl__survey *survey, const struct fl__view *joiner,
                          char out[FL_ADDRESS_MAX]);

@@ -132,8 +132,7 @@ enum fl__health { FL__HEALTHY, FL__DEGRADED, FL__UNAVAILABLE, FL__HEALTH_UNKNOWN
 struct fl__survey_scope {
     const struct fl__settings *settings; /* Of the command, for advice. NULL: not known. Borrowed. */
     const char *directory; /* --dir, where that says whom to ask; NULL: it was not given. Borrowed. */
-    bool is_named;         /* --node said whom to ask, */
-    bool is_joining;       /* or --join. */
+    bool is_named;         /* --node said whom to ask. */
     char seeds[FL_MEMBERS_MAX][FL_ADDRESS_MAX]; /* The addresses to begin with, */
     char names[FL_MEMBERS_MAX][FL_NAME_MAX];    /* and in a local cluster their nodes. */
     unsigned seed_count, round;

@@ -57,7 +57,6 @@ static bool say_port(const struct fl__view *view, const char *label, char listen
 static void say_wrong_port(const struct fl__survey *survey)
 {
     char redis[FL_ADDRESS_MAX] = "", found[FL_ADDRESS_MAX];
-    const char *option = survey->scope.is_joining ? "--join" : "--node";
     fl__say_error(FL__CODE_UNREACHABLE, "no Redis port of a node answers");
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
@@ -68,10 +67,10 @@ static void say_wrong_port(const struct fl__survey *survey)
             memcpy(redis, found, sizeof redis);
     }
     if (redis[0] != '\0')
-        fl__say_fact("do", "name the Redis port: %s %s", option, redis);
+        fl__say_fact("do", "name the Redis port: --node %s", redis);
     else
-        fl__say_fact("do", "name the Redis port of a node, which is its --listen: %s HOST:PORT", option);
-    if (redis[0] == '\0' && !survey->scope.is_joining)
+        fl__say_fact("do", "name the Redis port of a node, which is its --listen: --node HOST:PORT");
+    if (redis[0] == '\0')
         fl__say_fact("or", "name the admin port of an embedded node. With TLS, it needs " ADMIN_LOGIN);
 }
 
@@ -108,11 +107,6 @@ static bool say_tls_remedy(const struct fl__survey *survey)
         fl__say_fact("or", "if it is a peer port, name the node's Redis port or admin port instead");
         return true;
     }
-    if (fl__survey_has_cause(survey, FL__CAUSE_NEEDS_TLS) && survey->scope.is_joining) {
-        fl__say_fact(
-            "do", "start this node with --tls-clients required, like the members, and with its certificate");
-        return true;
-    }
     if (fl__survey_has_cause(survey, FL__CAUSE_NEEDS_TLS)) {
         fl__say_fact("do", "give the certificate authority (CA) of the nodes' certificates: --tls-ca FILE");
         if (survey->scope.is_named)
@@ -129,7 +123,7 @@ static bool say_tls_remedy(const struct fl__survey *survey)
             fl__say_fact("", "for a public certificate: --tls-ca system");
         return true;
     }
-    if ((faults >> FL__TLS_NOT_SPOKEN & 1) && !survey->scope.is_joining) {
+    if (faults >> FL__TLS_NOT_SPOKEN & 1) {
         fl__say_fact(
             "do", "if these nodes are meant to have no TLS, leave out --tls-ca, and unset FAIRLEAD_TLS_CA");
         fl__say_fact("or", "enable TLS for the nodes' clients: docs/server/tls.md");
@@ -149,8 +143,7 @@ static void say_how_to_reach(const struct fl__survey *survey)
     if (say_tls_remedy(survey))
         return;
     if (survey->scope.is_named) {
-        fl__say_fact("do", "start these nodes, or name a running node: %s HOST:PORT",
-                     survey->scope.is_joining ? "--join" : "--node");
+        fl__say_fact("do", "start these nodes, or name a running node: --node HOST:PORT");
         return;
     }
     /* Beside a deployed node, `up` would start a second, empty cluster that looks like the real one. */
@@ -200,12 +193,10 @@ static bool say_user_is_refused(const struct fl__survey *survey)
     return true;
 }
 
-/* The value of --user or --password-file; NULL: it was not given. A joining node has no --user. */
+/* The value of --user or --password-file; NULL: it was not given. */
 static const char *login_option(const struct fl__survey *survey, const char *name)
 {
-    return survey->scope.settings == NULL || survey->scope.is_joining
-               ? NULL
-               : fl__settings_text(survey->scope.settings, name);
+    return survey->scope.settings == NULL ? NULL : fl__settings_text(survey->scope.settings, name);
 }
 
 static void say_how_to_reset(const char *user)
@@ -222,7 +213,7 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
          is_missing = fl__survey_has_cause(survey, FL__CAUSE_NOAUTH);
     bool is_needless = fl__survey_has_cause(survey, FL__CAUSE_NEEDS_NO_PASSWORD);
     const char *user = login_option(survey, "user");
-    if (!survey->scope.is_joining && say_user_is_refused(survey))
+    if (say_user_is_refused(survey))
         return;
     if (is_wrong && user != NULL && login_option(survey, "password-file") == NULL) {
         is_wrong = false;
@@ -240,12 +231,7 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
                                         : is_needless ? "a password was given, but the nodes have none"
                                                       : "no node answers");
     say_problems(survey);
-    if ((is_wrong || is_missing) && survey->scope.is_joining)
-        fl__say_fact("do",
-                     "a node joins as the user default: write its password to the file of --password-file. "
-                     "This user must be on, and may use FAIRLEAD. With --tls-clients required, a node needs "
-                     "no user: its certificate is enough");
-    else if (is_wrong || is_missing)
+    if (is_wrong || is_missing)
         fl__say_fact("do", "name the file that has the password in its first line: --password-file FILE "
                            "(and --user NAME, if it is not that of default)");
     else if (is_needless)

@@ -138,8 +138,7 @@ static bool role_agrees(const struct fl__settings *settings)
         return contradict_pair(settings, "only a witness can be a member of another application's cluster",
                                "application", "witness", "add --witness, or leave out --application");
     if (!fl__serve_is_for_redis(settings) && fl__settings_text(settings, "join") != NULL)
-        return contradict_pair(settings, "--join needs a Redis port, and replicas have none", "application",
-                               "join",
+        return contradict_pair(settings, "--join is only for a cluster of servers", "application", "join",
                                "give the replicas' list of members as --members, and leave out --join");
     return true;
 }

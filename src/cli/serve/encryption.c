@@ -329,20 +329,6 @@ static bool load_first(struct fl__certificate_files *files, struct fl__certifica
     return load->report.text[0] == '\0';
 }
 
-bool fl__encryption_ask(const struct fl__settings *settings, struct fl_tls_keys **out)
-{
-    struct fl__encryption planned = {0};
-    struct fl__certificate_load load;
-    *out = NULL;
-    plan(&planned, settings, "");
-    planned.member.slots &= 1u << FL__KEYS_ASKING;
-    if (planned.member.slots == 0)
-        return true;
-    if (load_first(&planned.member, &load))
-        *out = take(&load, FL__KEYS_ASKING);
-    return *out != NULL;
-}
-
 static bool open_engine(struct fl__encryption *encryption, const char *mode,
                         struct fl__certificate_load *load, enum fl__keys_slot slot)
 {

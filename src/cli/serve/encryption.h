@@ -40,8 +40,6 @@ bool fl__encryption_has_https(const struct fl__settings *settings);
 bool fl__encryption_has_http(const struct fl__settings *settings);
 /* Whether the files are given together; if not, says why. Not part of fl__serve_agrees(): `up` adds them. */
 bool fl__encryption_agrees(const struct fl__settings *settings);
-/* The keys with which a node with these settings connects to the others' Redis ports. *out NULL: in clear. */
-bool fl__encryption_ask(const struct fl__settings *settings, struct fl_tls_keys **out);
 /* Loads the files, and unless the engine is NULL, encrypts with them. False: said why. */
 bool fl__encryption_open(struct fl__encryption *encryption, const struct fl__settings *settings,
                          const char *name, struct fl_io *engine, struct fl__serve_log *log);

@@ -1,11 +1,7 @@
-/* member_list.c - `serve --members`: see member_list.h.
+/* member_list.c - `serve --members` and `serve --join`: see member_list.h.
  *
- * The peer port has no password. So a server is admitted only once the cluster has accepted its password or
- * certificate on a Redis port, and it asks there to be added, as with --join --replace. It takes no request
- * to join on its own peer port.
- *
- * Replicas have no Redis port. So a witness for replicas joins on the peer port, and takes requests there, as
- * fl_member_open() does. */
+ * A server shows a login when it joins, and demands one of others (server/admin/join_gate.h). Replicas have no
+ * passwords. So a witness for replicas joins without a login, and takes requests as fl_member_open() does. */
 #include "cli/serve/member_list.h"
 
 #include <fairlead/server.h>
@@ -13,7 +9,6 @@
 #include "cli/common/settings.h"
 #include "cli/serve/crash_file.h"
 #include "cli/serve/join.h"
-#include "cli/serve/join_check.h"
 #include "cli/serve/notify.h"
 #include "cli/serve/serve.h"
 #include "cli/serve/serve_log.h"
@@ -32,70 +27,56 @@ static void on_waiting(void *context, const char *why)
     fl__notify_waiting(why);
 }
 
-static enum fl__join_admission check_admission(void *context, struct fl_discovery_plan *plan)
+static void read_settings(struct fl__member_list *list)
 {
-    struct fl__member_list *list = context;
-    if (list->check == NULL)
-        list->check = fl__join_check_start(list->settings, list->password, plan);
-    if (list->check == NULL) {
-        snprintf(plan->why, sizeof plan->why, "cannot ask the cluster: a thread could not be started");
-        return FL__ADMISSION_REFUSED;
-    }
-    if (!fl__join_check_is_done(list->check))
-        return FL__ADMISSION_PENDING;
-    const bool is_good = fl__join_check_end(list->check, &plan->ancestry, plan->why, sizeof plan->why);
-    list->check = NULL;
-    return is_good ? FL__ADMISSION_GRANTED : FL__ADMISSION_REFUSED;
-}
-
-static void ask_leader(void *context, const struct fl_discovery_plan *plan,
-                       struct fl__join_progress *progress)
-{
-    struct fl__member_list *list = context;
-    if (list->joiner == NULL)
-        list->joiner =
-            fl__join_start_listed(fl_server_node(list->server), fl_server_node_options(list->server),
-                                  list->settings, list->password, list->log);
-    if (list->joiner == NULL)
-        return;
-    if (plan != NULL)
-        fl__join_use_contacts(list->joiner, plan->members, plan->member_count);
-    fl__join_progress_of(list->joiner, progress);
-}
-
-static void end_requests(void *context)
-{
-    struct fl__member_list *list = context;
-    struct fl_ancestry ancestry;
-    char why[8];
-    if (list->check != NULL)
-        (void)fl__join_check_end(list->check, &ancestry, why, sizeof why);
-    list->check = NULL;
-    fl__join_stop(list->joiner);
-    list->joiner = NULL;
+    const struct fl__settings *settings = list->settings;
+    struct fl__startup_settings *listed = &list->listed;
+    listed->has_only_contacts = fl__settings_text(settings, "members") == NULL;
+    listed->only_adds = listed->has_only_contacts && !fl__settings_flag(settings, "replace");
+    listed->never_bootstraps |=
+        listed->has_only_contacts || strcmp(fl__settings_text(settings, "create-cluster"), "never") == 0;
+    listed->is_learner = fl__settings_flag(settings, "learner");
+    listed->accepts_joins = !fl__serve_is_for_redis(settings);
+    if (fl__serve_is_for_redis(settings))
+        fl__startup_show_login(listed, list->password);
+    listed->on_waiting = on_waiting;
+    listed->context = list;
 }
 
 int fl__member_list_discover(struct fl__member_list *list, struct fl_error_report *report)
 {
     struct fl_node_options *options = fl_server_node_options(list->server);
-    struct fl__startup_settings *listed = &list->listed;
-    if (listed->member_count == 0)
+    if (fl__settings_text(list->settings, "bootstrap") != NULL)
         return FL_OK;
-    listed->never_bootstraps |= strcmp(fl__settings_text(list->settings, "create-cluster"), "never") == 0;
-    listed->is_learner = fl__settings_flag(list->settings, "learner");
-    if (fl__serve_is_for_redis(list->settings)) {
-        listed->hooks = (struct fl__startup_hooks){on_waiting, check_admission, ask_leader, end_requests};
-    } else {
-        listed->hooks = (struct fl__startup_hooks){.on_waiting = on_waiting};
-        listed->accepts_joins = true;
-    }
-    listed->context = list;
-    int result = fl__startup_begin(&list->startup, list->io, options, listed, report);
-    if (result == FL_OK)
-        result = fl__startup_discover(&list->startup);
+    read_settings(list);
+    int result = fl__startup_begin(&list->startup, list->io, options, &list->listed, report);
+    if (result != FL_OK)
+        return result;
+    result = fl__startup_discover(&list->startup);
     if (result == FL_OK)
         fl__startup_use(&list->startup, options);
+    else if (result == FL_EREFUSED)
+        snprintf(report->text, sizeof report->text, "%s %s", options->name, list->startup.waiting);
     return result;
+}
+
+/* Without --members, a node that has not finished its join asks the members of --join, and those that it has
+ * asked before. A member asks nobody, because --join may stay in its settings for years. */
+static void find_contacts(struct fl__member_list *list)
+{
+    struct fl__startup_settings *listed = &list->listed;
+    const struct fl_node *node = fl_server_node(list->server);
+    struct fl_node_status status;
+    struct fl_node_join join;
+    fl_node_status(node, &status);
+    /* The node was started as a founder with an empty directory, and only then with --join and --replace. */
+    const bool is_lost_founder = !listed->only_adds && status.last == 0 && !status.founded;
+    const bool waits = fl_node_joins(node, &join) || is_lost_founder;
+    if (waits)
+        listed->member_count = fl__join_find_contacts(&list->search, fl_server_node_options(list->server),
+                                                      false, listed->members);
+    for (uint32_t k = 0; (waits || list->startup.directory.is_marked) && k < join.contact_count; k++)
+        listed->member_count = fl__join_add_contact(listed->members, listed->member_count, &join.contacts[k]);
 }
 
 static void on_timer(struct fl_io_op *op)
@@ -123,6 +104,8 @@ static void on_timer(struct fl_io_op *op)
 void fl__member_list_watch(struct fl__member_list *list)
 {
     struct fl_error_report report;
+    if (list->listed.has_only_contacts && list->listed.member_count == 0)
+        find_contacts(list);
     if (list->listed.member_count == 0)
         return;
     if (fl__startup_opened(&list->startup, fl_server_node(list->server), fl_server_node_options(list->server),

@@ -1,32 +1,30 @@
-/* member_list.h - `serve --members`: one command line for the whole life of a node.
+/* member_list.h - `serve --members` and `serve --join`: a node creates its cluster, or joins it.
  *
- * The library's startup (admin/member/startup.h) takes the steps. This module gives it the server's ways: the
- * login and the request on the Redis port (docs/design/node.md#bootstrap-and-discovery), and the status. All
- * functions do nothing without --members. */
+ * The library's startup (admin/member/startup.h) takes the steps. This module polls it, and shows its waits in
+ * the server's status. A node without these options uses it too, to finish a join that it has begun. */
 #ifndef FL_CLI_SERVE_MEMBER_LIST_H
 #define FL_CLI_SERVE_MEMBER_LIST_H
 
 #include "admin/member/startup.h"
+#include "cli/serve/join.h"
 
-struct fl__join_check;
-struct fl__joiner;
 struct fl__serve_log;
 struct fl__settings;
 struct fl_server;
 
 struct fl__member_list {
     /* The owner sets these before fl__member_list_discover(), and zeroes the rest. Of `listed` it sets the
-     * members and the cluster id, and may forbid a bootstrap. */
+     * cluster id and the members, which with --join are the contacts of a new node. It may forbid a
+ * bootstrap. */
     const struct fl__settings *settings;
     const char *password;
     struct fl__serve_log *log;
     struct fl_io *io;
     struct fl_server *server;
     struct fl__startup_settings listed;
+    struct fl__join_search search;
 
     struct fl__startup startup; /* The node's options point into it. */
-    struct fl__joiner *joiner;
-    struct fl__join_check *check;
     bool starts_again; /* The node gives up its identity, and stops. The owner then starts it again. */
     struct fl_io_op timer;
     bool is_watching, is_stopping;
@@ -35,7 +33,7 @@ struct fl__member_list {
 
 /* Between fl_server_listen() and fl_server_load(): if the directory is unused, lets the engine run until the
  * node may bootstrap or join, and sets its options; or until the directory is filled. Errors: FL_ESTOPPED (a
- * signal), and those of fl_discovery_start(). */
+ * signal), FL_EREFUSED (the members of --join turn the node away), and those of fl_discovery_start(). */
 int fl__member_list_discover(struct fl__member_list *list, struct fl_error_report *report);
 void fl__member_list_watch(struct fl__member_list *list); /* Once the node is open. */
 /* Before the server is closed. Lets the engine run until the watch has ended. */

@@ -73,8 +73,7 @@ struct serving {
     struct fl__notify notify;
     struct fl__disk_probe disk;
     struct fl__encryption encryption;
-    struct fl__joining joining;
-    struct fl__joiner *joiner;
+    bool seeks_contacts; /* The directory is new, and --join names the cluster. */
     struct fl__member_list list;
     struct fl_password_reset password_reset;
     struct fl__password_file password_file;
@@ -329,8 +328,8 @@ static bool directory_is_known(struct serving *serving)
         fl__say_error(FL__CODE_SERVE, "the data directory %s cannot be read", dir);
         fl__say_cause(error);
     } else if (fl__settings_text(settings, "join") != NULL) {
-        return fl__join_prepare(&serving->joining, settings, serving->options.password,
-                                &serving->options.node);
+        serving->seeks_contacts = true;
+        return true;
     } else {
         fl__say_error(FL__CODE_SERVE, "there is no node in %s, and no --members lists its cluster", dir);
         fl__say_fact("do", "for a cluster on this machine: fairlead up");
@@ -623,15 +622,12 @@ static int run(struct serving *serving)
                                                             .server = &serving->server};
         watch = fl__password_watch_start(&serving->password_file, &serving->password_reset);
         watch_status(serving);
-        serving->joiner = fl__join_start(fl_server_node(serving->server), &serving->options.node,
-                                         serving->settings, serving->options.password, &serving->log);
         fl__member_list_watch(&serving->list);
         fl__new_addresses_give(fl_server_node(serving->server), serving->settings, serving->name,
                                &serving->log);
         fl_io_uv_run(serving->io);
         serving->sequel->is_drained = fl_server_is_drained(serving->server);
         fl__member_list_stop(&serving->list);
-        fl__join_stop(serving->joiner);
         serving->notify.starts_again = will_start_again(serving);
         fl__notify_stop(&serving->notify);
         fl__serve_log_line(&serving->log, FL_LOG_INFO, "stopping");
@@ -673,6 +669,14 @@ static int check_owner(const struct serving *serving, struct fl_error_report *re
     return FL_ECLUSTER;
 }
 
+static bool find_contacts(struct serving *serving)
+{
+    struct fl__startup_settings *listed = &serving->list.listed;
+    listed->member_count =
+        fl__join_find_contacts(&serving->list.search, &serving->options.node, true, listed->members);
+    return listed->member_count > 0;
+}
+
 /* The checks come first. So a mistake in the options leaves no directory behind, and the directory of another
  * application gets no lock file. */
 static bool claim_directory(struct serving *serving)
@@ -682,6 +686,8 @@ static bool claim_directory(struct serving *serving)
     report.error = fl_server_check_options(&serving->options, &report);
     if (report.error == FL_OK)
         report.error = check_owner(serving, &report);
+    if (report.error == FL_OK && serving->seeks_contacts && !find_contacts(serving))
+        return false;
     if (report.error == FL_OK)
         report.error = fl__claim_directory(serving->io, node, &serving->claim, &report);
     if (report.error != FL_OK)
@@ -728,8 +734,10 @@ static int serve(struct serving *serving)
     serving->options.disk_free = &serving->disk_free;
     serving->encryption.server = &serving->server;
     serving->encryption.web = &serving->web;
+    serving->list.search = (struct fl__join_search){.settings = serving->settings, .io = serving->io};
     const int code = claim_directory(serving) ? run_on_claimed_directory(serving) : FL__EXIT_REFUSED;
     fl__claim_release(serving->io, serving->claim);
+    fl__join_finish(&serving->list.search);
     fl__encryption_close(&serving->encryption);
     fl_io_uv_destroy(serving->io);
     return code;
@@ -824,9 +832,9 @@ const struct fl__verb fl__verb_serve = {
         "or replaces itself after the loss of its disk. Otherwise its first start needs --bootstrap and "
         "--cluster-id, or --join. The data directory holds the node's identity. If an option contradicts that "
         "identity, the node does not start, and the message names the option.\n\n"
-        "A witness opens no Redis port and holds no keys, but give it the same settings as the data nodes. It needs "
-        "their --tls-clients and --password-file to log in when it joins, and to protect its Redis port if "
-        "`recover` makes it a data node.\n\n"
+        "A witness opens no Redis port and holds no keys, but give it the same settings as the data nodes. Without "
+        "certificates it needs their --password-file to join. That file and --tls-clients also protect its Redis "
+        "port if `recover` makes it a data node.\n\n"
         "After a failed write or sync of its log, the node is out of service. It exits with status 1 once its data "
         "directory is intact and writable again, so that a supervisor restarts it.\n\n"
         "In the configuration file, a line \"redis.NAME = VALUE\" is a Redis setting, as for CONFIG SET. "

@@ -179,12 +179,6 @@ void fl__start_become_data_node(struct fl__start *start, const struct fl_node_me
 }
 
 /* Where other machines reach this node's Redis port. */
-static void find_contact(const struct fl__start *start, char out[FL_ADDRESS_MAX])
-{
-    const struct place listen = listen_of(start, &start->self), peer = place_of(start->self.address);
-    fl_address_join(out, fl__host_is_any(listen.host) ? peer.host : listen.host, listen.port);
-}
-
 /* -------------------------------------------------------------------------------------------------- paths */
 
 /* The last place in the path where the name stands as a word of its own; NULL: there is none. */
@@ -331,7 +325,7 @@ char *fl__start_own(const struct fl__start *start)
 char *fl__start_other(const struct fl__start *start, const struct fl_node_member *member, bool joins)
 {
     struct line line;
-    char contact[FL_ADDRESS_MAX], *directory = fl__start_directory(start, member);
+    char *directory = fl__start_directory(start, member);
     if (directory == NULL)
         return NULL;
     begin_line(&line, start, "serve");
@@ -342,9 +336,8 @@ char *fl__start_other(const struct fl__start *start, const struct fl_node_member
         fputs(" --witness", line.out);
     add_addresses(&line, start, member);
     add_options(&line, start, member, FL__FROM_FILE);
-    find_contact(start, contact);
     if (joins && !is_given(start, "members"))
-        add(&line, "join", contact);
+        add(&line, "join", start->self.address);
     return end_line(&line);
 }
 
@@ -354,7 +347,8 @@ char *fl__start_ask(const struct fl__start *start, const char *words)
     struct line line;
     char contact[FL_ADDRESS_MAX];
     begin_line(&line, start, words);
-    find_contact(start, contact);
+    const struct place listen = listen_of(start, &start->self), peer = place_of(start->self.address);
+    fl_address_join(contact, fl__host_is_any(listen.host) ? peer.host : listen.host, listen.port);
     add(&line, "node", contact);
     /* The node's certificate also works if the password has been changed. */
     const bool has_tls = strcmp(setting(start, "tls-clients"), "off") != 0 && is_given(start, "tls-cert");
@@ -413,7 +407,7 @@ void fl__start_print_joining(const struct fl__start *start)
         printf(
             "         start them with empty directories and their usual settings: they join by themselves\n");
     else if (start->is_known)
-        printf("         start them with empty directories, and --join with the Redis address of %s\n",
+        printf("         start them with empty directories, and --join with the peer address of %s\n",
                start->self.name);
     else
         printf(

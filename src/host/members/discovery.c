@@ -9,6 +9,7 @@
 #include "host/common/options.h"
 #include "host/common/thread_check.h"
 #include "host/members/discovery_rules.h"
+#include "host/net/certificate.h"
 #include "host/net/transport.h"
 
 #include <stdlib.h>
@@ -138,11 +139,13 @@ static void take_answers(struct fl_discovery *discovery, fl_time_us now)
                                             .result = probe->result,
                                             .has_connected = probe->has_connected,
                                             .why = probe->why,
-                                            .hello = probe->hello};
+                                            .hello = probe->hello,
+                                            .has_shown_login = probe->login.is_shown};
         fl__sightings_answer(&discovery->sightings, k, &answer, now);
         fl__probe_end(probe);
         discovery->probes[k] = NULL;
-        discovery->ask_at[k] = next_question_at(discovery, now);
+        const bool is_login_due = fl__sightings_is_login_due(&discovery->sightings, k, now);
+        discovery->ask_at[k] = is_login_due ? now : next_question_at(discovery, now);
     }
 }
 
@@ -159,6 +162,8 @@ static void ask(struct fl_discovery *discovery, fl_time_us now)
         if (!discovery->probes[k])
             return;
         fl__probe_allow_lookup(discovery->probes[k]);
+        if (fl__sightings_is_login_due(&discovery->sightings, k, now))
+            discovery->probes[k]->login = discovery->sightings.login;
         discovery->asked_at[k] = now;
         discovery->turn = (k + 1) % count;
     }
@@ -242,6 +247,7 @@ static void init_sightings(struct fl_discovery *discovery, const struct fl_node_
         memcpy(sightings->members[sightings->member_count++].address, member->address, FL_ADDRESS_MAX);
     }
     sightings->wording.phrase = node->phrase;
+    sightings->is_open = options->only_asks;
     sightings->is_witness = node->is_witness;
     sightings->never_bootstraps = options->never_bootstraps;
     sightings->has_certificate = options->cluster_id != NULL;
@@ -289,6 +295,7 @@ int fl_discovery_start(struct fl_discovery **out, struct fl_io *io, const struct
     discovery->io = io;
     init_sightings(discovery, node, options);
     init_transport(discovery, node);
+    discovery->sightings.shows_certificate = fl__certificate_is_required(&discovery->transport);
     result = options->only_asks ? FL_OK : fl__transport_listen(&discovery->transport, node->listen, report);
     if (result != FL_OK) {
         free(discovery);
@@ -301,9 +308,9 @@ int fl_discovery_start(struct fl_discovery **out, struct fl_io *io, const struct
     return FL_OK;
 }
 
-void fl__discovery_set_learner(struct fl_discovery *discovery)
+struct fl__sightings *fl__discovery_sightings(struct fl_discovery *discovery)
 {
-    discovery->sightings.is_learner = true;
+    return &discovery->sightings;
 }
 
 static void on_transport_closed(void *context)

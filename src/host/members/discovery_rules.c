@@ -14,6 +14,8 @@
  *   D8  A witness counts like any node for the rules above: its log and its snapshot are the cluster's data.
  *       But a bootstrap with a witness needs two data nodes.
  *   D9  A witness joins no cluster whose version or state machine excludes witnesses.
+ *   D10 A server joins only a cluster of which a member has admitted its login. It shows that login only to
+ *       a listed member that has a leader.
  *
  * Answers may be out of date when the node acts. That is safe: founding.c needs all founders connected at
  * once, and the leader checks each join. */
@@ -30,6 +32,9 @@
 
 #define SECOND_US 1000000u
 #define NEW_ID_US SECOND_US /* More than two rounds of questions (discovery.c). */
+/* Each refused password is a line in the member's audit log. */
+#define WRONG_PASSWORD_PAUSE_US (5 * (fl_time_us)SECOND_US)
+#define ADMISSION_PAUSE_US ((fl_time_us)SECOND_US / 4)
 
 /* What an answer says about the node at a listed address. */
 enum kind {
@@ -120,6 +125,9 @@ void fl__sightings_answer(struct fl__sightings *sightings, uint32_t place, const
                           fl_time_us now)
 {
     sightings->answers[place] = *answer;
+    if (answer->has_shown_login && answer->result == FL_OK)
+        sightings->admissions[place] = (struct fl__admission){
+            .is_known = true, .boot = answer->hello.boot, .state = answer->hello.join.state, .at = now};
     const enum kind kind = kind_of(sightings, place);
     if ((kind == KIND_MEMBER || kind == KIND_JOINER || kind == KIND_NAMESAKE) &&
         shows_cluster(&answer->hello))
@@ -155,6 +163,108 @@ bool fl__sightings_only_join(const struct fl__sightings *sightings, fl_time_us n
 {
     return sightings->never_bootstraps || sightings->informant[0] != '\0' || is_called(sightings, now) ||
            sightings->is_learner || !find_listed(sightings, sightings->name);
+}
+
+/* ---------------------------------------------------------------------------------------------- admission */
+
+static bool is_led_member(const struct fl__sightings *sightings, uint32_t place)
+{
+    return kind_of(sightings, place) == KIND_MEMBER && !sightings->answers[place].hello.is_leaderless;
+}
+
+/* Whether the member can judge this node's login at all. A witness knows no users. */
+static bool can_judge(const struct fl__sightings *sightings, const struct fl__hello *member)
+{
+    return member->protocol_max >= FL__PROTOCOL_LOGINS &&
+           (!member->is_witness || sightings->shows_certificate);
+}
+
+/* What the present process at this place says to the login. FL__JOIN_PENDING: it has not been asked yet. */
+static enum fl__join_state admission_of(const struct fl__sightings *sightings, uint32_t place)
+{
+    const struct fl__admission *admission = &sightings->admissions[place];
+    const struct fl__hello *member = &sightings->answers[place].hello;
+    if (!can_judge(sightings, member))
+        return member->protocol_max < FL__PROTOCOL_LOGINS ? FL__JOIN_IGNORED : FL__JOIN_UNCHECKED;
+    return admission->is_known && admission->boot == member->boot ? admission->state : FL__JOIN_PENDING;
+}
+
+static bool needs_admission(const struct fl__sightings *sightings)
+{
+    return sightings->login.is_shown && !sightings->is_open;
+}
+
+/* D10. */
+bool fl__sightings_is_login_due(const struct fl__sightings *sightings, uint32_t place, fl_time_us now)
+{
+    if (!needs_admission(sightings) || !is_led_member(sightings, place) ||
+        !can_judge(sightings, &sightings->answers[place].hello))
+        return false;
+    const enum fl__join_state state = admission_of(sightings, place);
+    const fl_time_us pause_us =
+        state == FL__JOIN_WRONG_PASSWORD ? WRONG_PASSWORD_PAUSE_US : ADMISSION_PAUSE_US;
+    return state == FL__JOIN_PENDING || now - sightings->admissions[place].at >= pause_us;
+}
+
+/* How much an answer to the login says about the whole cluster. */
+static int weight_of(const struct fl__sightings *sightings, uint32_t place)
+{
+    const enum fl__join_state state = admission_of(sightings, place);
+    if (state == FL__JOIN_ADMITTED)
+        return 5;
+    if (state == FL__JOIN_PENDING)
+        return 4; /* The member may be the first to know a new password. */
+    if (state == FL__JOIN_WRONG_PASSWORD)
+        return 3;
+    if (can_judge(sightings, &sightings->answers[place].hello))
+        return 2;                             /* It is not ready. */
+    return state == FL__JOIN_IGNORED ? 1 : 0; /* An older version, or else a witness. */
+}
+
+/* The member with a leader whose answer to the login counts; member_count if there is none. */
+static uint32_t find_judge(const struct fl__sightings *sightings)
+{
+    uint32_t best = sightings->member_count;
+    for (uint32_t k = 0; k < sightings->member_count; k++)
+        if (is_led_member(sightings, k) &&
+            (best == sightings->member_count || weight_of(sightings, k) > weight_of(sightings, best)))
+            best = k;
+    return best;
+}
+
+bool fl__sightings_is_turned_away(const struct fl__sightings *sightings)
+{
+    for (uint32_t k = 0; k < sightings->member_count; k++)
+        if (!sightings->answers[k].is_known)
+            return false;
+    const uint32_t judge = find_judge(sightings);
+    if (!needs_admission(sightings) || judge == sightings->member_count)
+        return false;
+    return admission_of(sightings, judge) == FL__JOIN_WRONG_PASSWORD ||
+           !can_judge(sightings, &sightings->answers[judge].hello);
+}
+
+const char *fl__admission_explain(enum fl__join_state state, const struct fl__join_login *login,
+                                  const struct fl__hello *member)
+{
+    if (state == FL__JOIN_WRONG_PASSWORD && login->hash[0] == '\0')
+        return "the cluster needs a password, and this node has no password file. If it is the right cluster, "
+               "restart this node with the same password file as the members";
+    if (state == FL__JOIN_WRONG_PASSWORD)
+        return "the cluster does not accept this node's password for the user default. If it is the right "
+               "cluster, restart this node with the members' password in its password file";
+    if (state == FL__JOIN_FORBIDDEN)
+        return "the user default may not run FAIRLEAD MEMBER. Allow that, or run `fairlead member add` or "
+               "`fairlead member replace` as a user who may";
+    if (state == FL__JOIN_UNCHECKED && member->is_witness)
+        return "that member is a witness, which cannot check a password. Start a data node, and give "
+               "this node its address";
+    if (state == FL__JOIN_UNCHECKED)
+        return "that member is not ready, so it cannot check a password. This node keeps trying";
+    if (member->protocol_max < FL__PROTOCOL_LOGINS)
+        return "that member runs a version before 0.12.0, which lets no server join on its peer port. Upgrade "
+               "one data node first, and give this node its address";
+    return "that member takes no requests to join. Check that it is a server of the right cluster";
 }
 
 /* ----------------------------------------------------------------------------------------------- deciding */
@@ -198,8 +308,10 @@ static void plan_join(const struct fl__sightings *sightings, const struct fl__he
         memcpy(out->ancestry.cluster_ids[out->ancestry.count++], sightings->cluster_id, 16);
     for (uint32_t k = 0; k < sightings->member_count; k++) {
         const struct fl__hello *hello = &sightings->answers[k].hello;
-        if (kind_of(sightings, k) != KIND_MEMBER || hello->is_leaderless || !is_same_cluster(hello, led))
+        if (!is_led_member(sightings, k) || !is_same_cluster(hello, led))
             continue;
+        if (sightings->login.is_shown && can_judge(sightings, led) && !can_judge(sightings, hello))
+            continue; /* A request there would be in vain. */
         struct fl_node_member *contact = &out->members[out->member_count++];
         *contact = sightings->members[k];
         contact->id = hello->incarnation;
@@ -207,6 +319,21 @@ static void plan_join(const struct fl__sightings *sightings, const struct fl__he
         memcpy(contact->client, hello->client, sizeof contact->client);
         fl__address_complete(contact->client, contact->address);
     }
+}
+
+/* D10. The plan has the ancestry of the member that judges, because older servers send none. */
+static void plan_server_join(const struct fl__sightings *sightings, struct fl_discovery_plan *out)
+{
+    const uint32_t judge = find_judge(sightings);
+    const struct fl__hello *member = &sightings->answers[judge].hello;
+    const enum fl__join_state state = admission_of(sightings, judge);
+    if (state == FL__JOIN_ADMITTED || !needs_admission(sightings))
+        plan_join(sightings, member, out);
+    else if (state == FL__JOIN_PENDING)
+        wait_because(out, "has found a cluster, and asks whether it admits this node");
+    else
+        wait_because(out, "cannot join through %s at %s: %s", member->name, sightings->members[judge].address,
+                     fl__admission_explain(state, &sightings->login, member));
 }
 
 /* D9. False: this node is no witness, or that member can work with one. */
@@ -239,7 +366,7 @@ static bool decide_by_members(const struct fl__sightings *sightings, struct fl_d
     const struct fl__hello *led = NULL;
     for (uint32_t k = first; k < sightings->member_count; k++) {
         const struct fl__hello *hello = &sightings->answers[k].hello;
-        if (kind_of(sightings, k) != KIND_MEMBER || hello->is_leaderless)
+        if (!is_led_member(sightings, k))
             continue;
         if (led && !is_same_cluster(led, hello))
             return wait_because(out,
@@ -250,7 +377,9 @@ static bool decide_by_members(const struct fl__sightings *sightings, struct fl_d
             return true;
         led = hello;
     }
-    if (led)
+    if (led && sightings->login.is_shown)
+        plan_server_join(sightings, out);
+    else if (led)
         plan_join(sightings, led, out);
     else if (first < sightings->member_count && sightings->answers[first].hello.is_newly_restored)
         wait_because(

@@ -16,6 +16,15 @@ struct fl__sighting {
     bool has_connected;     /* A process has accepted the connection. */
     enum fl__refusal why;   /* With FL_EREFUSED. */
     struct fl__hello hello; /* With FL_OK. */
+    bool has_shown_login;   /* The question had this node's login. */
+};
+
+/* What a member has said to this node's login. */
+struct fl__admission {
+    bool is_known;
+    uint64_t boot; /* Of the member's process. */
+    enum fl__join_state state;
+    fl_time_us at;
 };
 
 struct fl__sightings {
@@ -29,8 +38,12 @@ struct fl__sightings {
     bool never_bootstraps, is_learner, is_witness, has_certificate;
     uint8_t cluster_id[16]; /* For a new cluster: that of the certificate, or a random one. */
     fl_time_us quiet_us, started_at;
+    struct fl__join_login login; /* A server shows one, and joins only a cluster that admits it. */
+    bool shows_certificate;      /* The certificate takes the place of the password. */
+    bool is_open; /* The node only looks for contacts. Its login goes with its requests to join. */
 
     struct fl__sighting answers[FL_MEMBERS_MAX]; /* In the order of `members`. */
+    struct fl__admission admissions[FL_MEMBERS_MAX];
     bool are_all_empty;
     fl_time_us empty_since;
     char informant[FL_NAME_MAX]; /* A node that has shown that the cluster exists; empty: none has. */
@@ -42,6 +55,10 @@ struct fl__sightings {
 /* Notes the outcome of a question to members[place]. */
 void fl__sightings_answer(struct fl__sightings *sightings, uint32_t place, const struct fl__sighting *answer,
                           fl_time_us now);
+/* Whether the next question to members[place] is to show the login. */
+bool fl__sightings_is_login_due(const struct fl__sightings *sightings, uint32_t place, fl_time_us now);
+/* Whether members with a leader answer, and none of them will admit this node as it is. */
+bool fl__sightings_is_turned_away(const struct fl__sightings *sightings);
 /* Notes the greeting of a node that has dialled this one as a member. */
 void fl__sightings_call(struct fl__sightings *sightings, const struct fl__hello *hello, fl_time_us now);
 /* Whether this node takes part in no bootstrap now. It tells the others so. */
@@ -51,8 +68,11 @@ uint64_t fl__sightings_list_hash(const struct fl__sightings *sightings);
 void fl__sightings_decide(const struct fl__sightings *sightings, fl_time_us now,
                           struct fl_discovery_plan *out);
 
-/* In discovery.c: the node will join as a learner, so it takes part in no bootstrap. */
-void fl__discovery_set_learner(struct fl_discovery *discovery);
+/* In discovery.c. Before the engine runs, the owner may set is_learner and the login in them. */
+struct fl__sightings *fl__discovery_sightings(struct fl_discovery *discovery);
+/* The reason and the remedy for an answer from FL__JOIN_WRONG_PASSWORD on, or for FL__JOIN_IGNORED. */
+const char *fl__admission_explain(enum fl__join_state state, const struct fl__join_login *login,
+                                  const struct fl__hello *member);
 
 /* Whether the greeting has the listed name, and announces the listed address or none. */
 bool fl__is_as_listed(const struct fl_node_member *listed, const struct fl__hello *hello);

@@ -4,7 +4,8 @@
  *   J1  The change has the name, the id and the address of the greeting, and is never forced. With TLS that
  *       name is the certificate's. So a node adds only itself, and replaces only a member of its own name.
  *   J2  A process has at most one open request here, and gets each outcome once. Its next probe is a new
- *       request. A later process of the node may have another address, so it gets no earlier outcome. */
+ *       request. A later process of the node may have another address, so it gets no earlier outcome.
+ *   J3  A member with a gate passes on only requests whose login the gate has admitted. */
 #include "host/members/joins.h"
 
 #include <fairlead/backup.h>
@@ -18,39 +19,51 @@
 
 struct request {
     struct fl_node *node;
-    fl_id id; /* 0: the place is free. */
-    uint64_t boot;
-    char name[FL_NAME_MAX];
+    struct fl__hello question; /* Its incarnation is 0 if the place is free. */
     struct fl__join_answer answer;
     fl_time_us asked_at;
 };
 
 struct fl__joins {
+    const struct fl__join_gate *gate; /* NULL: each node is admitted. */
+    void *context;
     struct request requests[FL_MEMBERS_MAX];
 };
 
-int fl__joins_accept(struct fl_node *node)
+int fl__joins_accept(struct fl_node *node, const struct fl__join_gate *gate, void *context)
 {
+    if (node->joins)
+        return FL_OK;
     node->joins = calloc(1, sizeof *node->joins);
-    return node->joins ? FL_OK : FL_ENOMEM;
+    if (!node->joins)
+        return FL_ENOMEM;
+    node->joins->gate = gate;
+    node->joins->context = context;
+    return FL_OK;
 }
 
 static void on_outcome(void *context, const struct fl_change_outcome *outcome)
 {
     struct request *request = context;
+    const struct fl__joins *joins = request->node->joins;
     request->answer =
         (struct fl__join_answer){.state = FL__JOIN_ENDED, .result = outcome->result, .why = outcome->why};
-    if (outcome->result == FL_OK)
+    memcpy(request->answer.member, outcome->member, sizeof request->answer.member);
+    if (joins->gate)
+        joins->gate->note(joins->context, &request->question, &request->answer);
+    else if (outcome->result == FL_OK)
         fl__say(&request->node->log, FL_LOG_INFO,
-                "passed on the request of %s to join, and the leader agreed", request->name);
+                "passed on the request of %s to join, and the leader agreed", request->question.name);
 }
 
 static struct request *find_request(struct fl__joins *joins, const struct fl__hello *question)
 {
-    for (struct request *request = joins->requests; request < joins->requests + FL_MEMBERS_MAX; request++)
-        if (request->id == question->incarnation && request->boot == question->boot &&
-            strcmp(request->name, question->name) == 0)
+    for (struct request *request = joins->requests; request < joins->requests + FL_MEMBERS_MAX; request++) {
+        const struct fl__hello *asked = &request->question;
+        if (asked->incarnation == question->incarnation && asked->boot == question->boot &&
+            strcmp(asked->name, question->name) == 0)
             return request;
+    }
     return NULL;
 }
 
@@ -66,7 +79,7 @@ static struct request *find_place(struct fl__joins *joins)
 
 static int begin(struct fl_node *node, const struct fl__hello *question)
 {
-    const struct fl_node_change change = {.what = FL_CHANGE_REPLACE,
+    const struct fl_node_change change = {.what = question->only_adds ? FL_CHANGE_ADD : FL_CHANGE_REPLACE,
                                           .name = question->name,
                                           .address = question->address,
                                           .id = question->incarnation,
@@ -76,23 +89,38 @@ static int begin(struct fl_node *node, const struct fl__hello *question)
     if (result != FL_OK)
         return result;
     *request = (struct request){.node = node,
-                                .id = question->incarnation,
-                                .boot = question->boot,
+                                .question = *question,
                                 .answer.state = FL__JOIN_PENDING,
                                 .asked_at = fl__node_now(node)};
-    memcpy(request->name, question->name, sizeof request->name);
     return FL_OK;
+}
+
+/* J3. */
+static struct fl__join_answer check_login(const struct fl__joins *joins, const struct fl__hello *question)
+{
+    if (!joins->gate)
+        return (struct fl__join_answer){.state = FL__JOIN_ADMITTED};
+    if (!question->login.is_shown)
+        return (struct fl__join_answer){.state = FL__JOIN_IGNORED};
+    const struct fl__join_answer answer = {.state = joins->gate->judge(joins->context, question)};
+    if (answer.state == FL__JOIN_WRONG_PASSWORD || answer.state == FL__JOIN_FORBIDDEN)
+        joins->gate->note(joins->context, question, &answer);
+    return answer;
 }
 
 static struct fl__join_answer take_request(struct fl_node *node, const struct fl__hello *question)
 {
     if (memcmp(question->cluster_id, node->identity.cluster_id, sizeof question->cluster_id) != 0 ||
         fl__application_differs(question->application, node->options.application))
-        return (struct fl__join_answer){FL__JOIN_ENDED, FL_EREFUSED, FL_CHANGE_CLUSTER};
+        return (struct fl__join_answer){
+            .state = FL__JOIN_ENDED, .result = FL_EREFUSED, .why = FL_CHANGE_CLUSTER};
     if (question->incarnation == 0) /* To the leader it would mean any node at the address. */
         return (struct fl__join_answer){.state = FL__JOIN_ENDED, .result = FL_EINVAL};
     struct request *request = find_request(node->joins, question);
     if (!request) {
+        const struct fl__join_answer verdict = check_login(node->joins, question);
+        if (verdict.state != FL__JOIN_ADMITTED)
+            return verdict;
         const int result = begin(node, question);
         return (struct fl__join_answer){.state = result == FL_OK ? FL__JOIN_PENDING : FL__JOIN_ENDED,
                                         .result = result};
@@ -114,6 +142,8 @@ void fl__joins_answer(struct fl_node *node, const struct fl__hello *question, st
         answer->level = FL__LEVEL_FIRST;
     if (node->joins && question->asks_to_join)
         answer->join = take_request(node, question);
+    else if (node->joins && question->login.is_shown)
+        answer->join = check_login(node->joins, question);
 }
 
 const struct fl__module fl__joins_module = {

@@ -28,3 +28,16 @@ enum fl__refusal fl__certificate_check(struct fl__transport *transport, const st
         return FL__REFUSED_CLUSTERS_CERTIFICATE;
     return strcmp(shown.name, hello->name) == 0 ? FL__REFUSED_NOT : FL__REFUSED_OTHERS_CERTIFICATE;
 }
+
+bool fl__certificate_is_of_member(const struct fl__transport *transport, const struct fl__channel *channel)
+{
+    const struct fl_io_vtable *io = transport->io->vtable;
+    struct fl_io_identity shown;
+    return io->identify && io->identify(transport->io, channel->stream, &shown) && shown.is_member;
+}
+
+bool fl__certificate_is_required(const struct fl__transport *transport)
+{
+    const struct fl_io_vtable *io = transport->io->vtable;
+    return io->requires_certificates && io->requires_certificates(transport->io);
+}

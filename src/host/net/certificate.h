@@ -13,5 +13,9 @@ struct fl__transport;
 /* FL__REFUSED_NOT if the greeting may be believed. */
 enum fl__refusal fl__certificate_check(struct fl__transport *transport, const struct fl__channel *channel,
                                        const struct fl__hello *hello);
+/* Whether the other end has shown the certificate of a member, of whatever cluster. */
+bool fl__certificate_is_of_member(const struct fl__transport *transport, const struct fl__channel *channel);
+/* Whether both ends show certificates on every connection of this transport. */
+bool fl__certificate_is_required(const struct fl__transport *transport);
 
 #endif

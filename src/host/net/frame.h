@@ -70,9 +70,23 @@ struct fl__join_answer {
         FL__JOIN_IGNORED = 0, /* The node takes no such requests. */
         FL__JOIN_PENDING = 1,
         FL__JOIN_ENDED = 2,
+        /* These answer only a question with a login. */
+        FL__JOIN_ADMITTED = 3, /* The login is valid, and the question has asked for no more than that. */
+        FL__JOIN_WRONG_PASSWORD = 4,
+        FL__JOIN_UNCHECKED = 5, /* The node cannot check a password: it is a witness, or is not ready. */
+        FL__JOIN_FORBIDDEN = 6, /* The password is valid, but its user may not change the members. */
     } state;
-    int result; /* With FL__JOIN_ENDED, these two are those of struct fl_change_outcome. */
+    int result; /* With FL__JOIN_ENDED, these three are those of struct fl_change_outcome. */
     enum fl_change_refusal why;
+    char member[FL_NAME_MAX];
+};
+
+#define FL__JOIN_HASH_SIZE 64 /* A SHA-256, as hexadecimal digits in lower case. */
+
+/* What a joining server shows to a member. An embedded node shows no login. */
+struct fl__join_login {
+    bool is_shown;
+    char hash[FL__JOIN_HASH_SIZE + 1]; /* Of its password. Empty: it has none, or has a certificate. */
 };
 
 struct fl__hello {
@@ -109,6 +123,10 @@ struct fl__hello {
     bool is_newly_restored;      /* Since 0.9.0: see members/rivals.h. */
     uint32_t script_hash;        /* Since 0.10.0: see common/machine_report.h. 0: not sent. */
     bool is_witness;             /* Since 0.11.0. */
+    /* Since 0.12.0, of a probe. */
+    bool only_adds; /* The request to join must not replace a member of the same name. */
+    struct fl__join_login login;
+    bool is_certified; /* Not sent: greeting.c notes that the sender has shown a member's certificate. */
 };
 /* Whether the sender says that it has a leader. Versions before 0.3.0 say nothing about that. */
 bool fl__hello_has_leader(const struct fl__hello *hello);

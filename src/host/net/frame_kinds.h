@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #define FL__PROTOCOL_MIN 1
-#define FL__PROTOCOL_MAX 9
+#define FL__PROTOCOL_MAX 10
 #define FL__PROTOCOL_PARTS 2     /* From here on there are PART, MOVING and CLOCKS, and FL_MSG_CAMPAIGN. */
 #define FL__PROTOCOL_REPAIR 3    /* From here on there are WANT and HAVE. */
 #define FL__PROTOCOL_VIEWS 4     /* From here on there are VIEW_ASK, VIEW and CHECKSUM. */
@@ -19,6 +19,7 @@
 #define FL__PROTOCOL_RELEASES 8  /* From here on there is RELEASE. */
 #define FL__PROTOCOL_POLLS 9     /* From here on there are POLL and POLL_ANSWER. */
 #define FL__PROTOCOL_WITNESSES 9 /* From here on a HELLO can announce a witness. */
+#define FL__PROTOCOL_LOGINS 10   /* From here on a HELLO can carry the login of a joining server. */
 
 /* Each row has the name, the number in the frame's header, whether bodies may follow the meta, and whether
  * the frame may travel in parts (large_frames.h). */

@@ -51,6 +51,19 @@ static bool may_have_pass(struct fl__transport *transport, const struct fl__chan
     return channel->slot && (channel->is_greeted || has_certificate_of_slot(transport, channel));
 }
 
+static void fill_question(const struct fl__transport *transport, const struct fl__probe *probe,
+                          struct fl__hello *hello)
+{
+    hello->is_question = true;
+    hello->asks_to_join = probe->asks_to_join;
+    hello->joins_as_learner = probe->joins_as_learner;
+    hello->only_adds = probe->only_adds;
+    hello->login.is_shown = probe->login.is_shown;
+    /* A certificate takes the place of the password. The question leaves before the other end is known. */
+    if (!fl__certificate_is_required(transport))
+        hello->login = probe->login;
+}
+
 /* `question` is the probe that this greeting answers, or NULL. */
 static void send_hello(struct fl__transport *transport, struct fl__channel *channel, const char *target,
                        const struct fl__hello *question)
@@ -63,9 +76,8 @@ static void send_hello(struct fl__transport *transport, struct fl__channel *chan
     (void)snprintf(hello.target, sizeof hello.target, "%s", target);
     const struct fl__slot *slot = channel->slot;
     hello.target_id = target[0] != '\0' && slot && slot->is_listed ? slot->member.id : 0;
-    hello.is_question = channel->probe != NULL;
-    hello.asks_to_join = channel->probe && channel->probe->asks_to_join;
-    hello.joins_as_learner = channel->probe && channel->probe->joins_as_learner;
+    if (channel->probe)
+        fill_question(transport, channel->probe, &hello);
     if (question && transport->events->on_question)
         transport->events->on_question(transport->context, question, &hello);
     fl__address_hints_tell(transport, channel, &hello);
@@ -586,6 +598,7 @@ static int on_hello(struct fl__transport *transport, struct fl__channel *channel
         fl__probe_refused(channel->probe, why);
         return FL_OK;
     }
+    hello.is_certified = why == FL__REFUSED_NOT && fl__certificate_is_of_member(transport, channel);
     if (why == FL__REFUSED_NOT && (channel->probe || hello.is_question))
         return on_question(transport, channel, &hello);
     struct fl__slot *slot = why == FL__REFUSED_NOT ? fl__transport_greeted(transport, &hello) : channel->slot;

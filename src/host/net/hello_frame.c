@@ -9,7 +9,9 @@
  *           since 0.7.0: 64 it has had a leader while a successor of its cluster ran;
  *           since 0.8.0: 128 it asks to be added, 256 as a learner, 512 the fields for a joining node follow;
  *           since 0.9.0: 1024 it was restored or recovered, and has not served yet;
- *           since 0.10.0: 2048 a script hash follows; since 0.11.0: 4096 it is a witness
+ *           since 0.10.0: 2048 a script hash follows; since 0.11.0: 4096 it is a witness;
+ *           since 0.12.0: 8192 a login follows, 16384 it asks to replace no member, 32768 a member's name
+ *           follows
  *    16 16  cluster id
  *    32  8  incarnation
  *    40  8  boot nonce
@@ -32,7 +34,9 @@
  *     -  2  the result of the request to join, negated
  *     -  1  enum fl_change_refusal
  *     -  1  the number of the cluster's ancestors, then 16 for the id of each
- *     -  4  a server's script hash; only with flag 2048 */
+ *     -  4  a server's script hash; only with flag 2048
+ *     -  -  text: the SHA-256 of a joining server's password in hexadecimal, or empty; only with flag 8192
+ *     -  -  text: the member that the refusal of a request to join is about; only with flag 32768 */
 #include "host/net/frame.h"
 
 #include "host/common/options.h"
@@ -41,6 +45,7 @@
 
 #define MAGIC "FAIRLEAD"
 #define MAGIC_SIZE 8
+#define TEXT_HEAD_SIZE 2
 #define HELLO_FOUNDED 1u
 #define HELLO_QUESTION 2u
 #define HELLO_UNUSED 4u
@@ -54,11 +59,22 @@
 #define HELLO_NEWLY_RESTORED 1024u
 #define HELLO_SCRIPT_HASH 2048u
 #define HELLO_WITNESS 4096u
+#define HELLO_LOGIN 8192u
+#define HELLO_ONLY_ADDS 16384u
+#define HELLO_NAMES_MEMBER 32768u
 
 bool fl__hello_has_leader(const struct fl__hello *hello)
 {
     return !hello->is_leaderless &&
            (hello->protocol_max >= FL__PROTOCOL_VIEWS || hello->level >= FL__LEVEL_PLACEMENT);
+}
+
+static size_t size_after_ancestors(const struct fl__hello *hello)
+{
+    const size_t script_hash = hello->script_hash != 0 ? 4 : 0;
+    const size_t login = hello->login.is_shown ? TEXT_HEAD_SIZE + strlen(hello->login.hash) : 0;
+    const size_t member = hello->join.member[0] != '\0' ? TEXT_HEAD_SIZE + strlen(hello->join.member) : 0;
+    return script_hash + login + member;
 }
 
 /* All ancestors fit unless the names and addresses have more than 300 bytes. Seven always do. */
@@ -68,7 +84,7 @@ static void put_for_joiner(struct fl__buffer *out, size_t begin, const struct fl
     fl__buffer_number(out, hello->join.state, 1);
     fl__buffer_number(out, (uint64_t)-hello->join.result, 2);
     fl__buffer_number(out, hello->join.why, 1);
-    const size_t used = out->size - begin + 1 + (hello->script_hash != 0 ? 4 : 0);
+    const size_t used = out->size - begin + 1 + size_after_ancestors(hello);
     const size_t room = used < FL__GREETING_SIZE_MAX ? (FL__GREETING_SIZE_MAX - used) / 16 : 0;
     const size_t count = ancestry->count < room ? ancestry->count : room;
     fl__buffer_number(out, count, 1);
@@ -83,7 +99,7 @@ static int get_for_joiner(struct fl__cursor *cursor, struct fl__hello *out)
     out->join.why = (enum fl_change_refusal)fl__cursor_number(cursor, 1);
     const size_t count = (size_t)fl__cursor_number(cursor, 1);
     const uint8_t *ids = fl__cursor_bytes(cursor, count * 16);
-    if (state > FL__JOIN_ENDED || count > FL_ANCESTORS_MAX || !ids)
+    if (state > FL__JOIN_FORBIDDEN || count > FL_ANCESTORS_MAX || !ids)
         return FL_EMESSAGE;
     out->join.state = (enum fl__join_state)state;
     out->ancestry.count = (uint32_t)count;
@@ -96,20 +112,23 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
     const bool is_for_joiner =
         hello->level != 0 && (hello->join.state != FL__JOIN_IGNORED || hello->ancestry.count > 0);
     const bool has_script_hash = hello->level != 0 && hello->script_hash != 0;
+    const bool has_login = hello->level != 0 && hello->login.is_shown;
+    const bool names_member = is_for_joiner && hello->join.member[0] != '\0';
     size_t begin = fl__frame_begin(out, FL__FRAME_HELLO);
     fl__buffer_put(out, MAGIC, MAGIC_SIZE);
     fl__buffer_number(out, hello->protocol_min, 2);
     fl__buffer_number(out, hello->protocol_max, 2);
-    fl__buffer_number(out,
-                      hello->founded * HELLO_FOUNDED + hello->is_question * HELLO_QUESTION +
-                          hello->is_unused * HELLO_UNUSED + hello->only_joins * HELLO_ONLY_JOINS +
-                          hello->is_leaderless * HELLO_LEADERLESS + hello->is_on_disk * HELLO_ON_DISK +
-                          hello->has_served_beside_successor * HELLO_BESIDE_SUCCESSOR +
-                          hello->asks_to_join * HELLO_ASKS_TO_JOIN +
-                          hello->joins_as_learner * HELLO_AS_LEARNER + is_for_joiner * HELLO_FOR_JOINER +
-                          hello->is_newly_restored * HELLO_NEWLY_RESTORED +
-                          has_script_hash * HELLO_SCRIPT_HASH + hello->is_witness * HELLO_WITNESS,
-                      4);
+    fl__buffer_number(
+        out,
+        hello->founded * HELLO_FOUNDED + hello->is_question * HELLO_QUESTION +
+            hello->is_unused * HELLO_UNUSED + hello->only_joins * HELLO_ONLY_JOINS +
+            hello->is_leaderless * HELLO_LEADERLESS + hello->is_on_disk * HELLO_ON_DISK +
+            hello->has_served_beside_successor * HELLO_BESIDE_SUCCESSOR +
+            hello->asks_to_join * HELLO_ASKS_TO_JOIN + hello->joins_as_learner * HELLO_AS_LEARNER +
+            is_for_joiner * HELLO_FOR_JOINER + hello->is_newly_restored * HELLO_NEWLY_RESTORED +
+            has_script_hash * HELLO_SCRIPT_HASH + hello->is_witness * HELLO_WITNESS +
+            has_login * HELLO_LOGIN + hello->only_adds * HELLO_ONLY_ADDS + names_member * HELLO_NAMES_MEMBER,
+        4);
     fl__buffer_put(out, hello->cluster_id, sizeof hello->cluster_id);
     fl__buffer_number(out, hello->incarnation, 8);
     fl__buffer_number(out, hello->boot, 8);
@@ -124,7 +143,7 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
         fl__buffer_number(out, hello->edition.index, 8);
         fl__buffer_number(out, hello->edition.lineage, 8);
         fl__buffer_number(out, hello->target_id, 8);
-        const bool has_name = hello->application[0] != '\0' || is_for_joiner || has_script_hash;
+        const bool has_name = hello->application[0] != '\0' || is_for_joiner || has_script_hash || has_login;
         const bool has_hash = hello->list_hash != 0 || has_name;
         const bool has_places = hello->any_port != 0 || hello->seen_host[0] != '\0' || has_hash;
         if (hello->pass != 0 || has_places)
@@ -141,6 +160,10 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
             put_for_joiner(out, begin, hello);
         if (has_script_hash)
             fl__buffer_number(out, hello->script_hash, 4);
+        if (has_login)
+            fl__buffer_text(out, hello->login.hash);
+        if (names_member)
+            fl__buffer_text(out, hello->join.member);
     }
     (void)fl__frame_end(out, begin, 0);
 }
@@ -166,6 +189,8 @@ int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out)
     out->joins_as_learner = flags & HELLO_AS_LEARNER;
     out->is_witness = flags & HELLO_WITNESS;
     out->is_newly_restored = flags & HELLO_NEWLY_RESTORED;
+    out->only_adds = flags & HELLO_ONLY_ADDS;
+    out->login.is_shown = flags & HELLO_LOGIN;
     const uint8_t *cluster_id = fl__cursor_bytes(&cursor, sizeof out->cluster_id);
     if (cluster_id)
         memcpy(out->cluster_id, cluster_id, sizeof out->cluster_id);
@@ -198,6 +223,12 @@ int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out)
         return FL_EMESSAGE;
     if (flags & HELLO_SCRIPT_HASH)
         out->script_hash = (uint32_t)fl__cursor_number(&cursor, 4);
+    if (out->login.is_shown)
+        fl__cursor_text(&cursor, out->login.hash, sizeof out->login.hash);
+    if (out->login.hash[0] != '\0' && strspn(out->login.hash, "0123456789abcdef") != FL__JOIN_HASH_SIZE)
+        return FL_EMESSAGE;
+    if (flags & HELLO_FOR_JOINER && flags & HELLO_NAMES_MEMBER)
+        fl__cursor_text(&cursor, out->join.member, sizeof out->join.member);
     /* Later versions may say more behind this. */
     return cursor.failed || out->protocol_min > out->protocol_max ? FL_EMESSAGE : FL_OK;
 }

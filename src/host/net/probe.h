@@ -19,8 +19,10 @@ struct fl__probe {
     bool is_used; /* Until fl__probe_end(). */
     bool is_due;  /* The transport is to dial. */
     bool is_connecting, has_connected;
-    bool allows_lookup;                  /* See fl__probe_allow_lookup(). */
-    bool asks_to_join, joins_as_learner; /* The caller may set these at once: see members/joins.h. */
+    bool allows_lookup; /* See fl__probe_allow_lookup(). */
+    /* The caller may set these four at once: see members/joins.h. */
+    bool asks_to_join, joins_as_learner, only_adds;
+    struct fl__join_login login;
     struct fl__transport *transport;
     struct fl_io_op connect;
     struct fl__channel *channel;

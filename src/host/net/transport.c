@@ -12,6 +12,7 @@
 #include "host/net/transport.h"
 
 #include "host/common/deadline.h"
+#include "host/net/certificate.h"
 #include "host/net/channel.h"
 #include "host/net/greeting.h"
 
@@ -374,13 +375,6 @@ static void on_probe_connected(struct fl_io_op *op)
     fl__greeting_send(transport, channel, probe->name);
 }
 
-static bool has_members_certificate(const struct fl__transport *transport, const struct fl__channel *channel)
-{
-    const struct fl_io_vtable *io = transport->io->vtable;
-    struct fl_io_identity shown;
-    return io->identify && io->identify(transport->io, channel->stream, &shown) && shown.is_member;
-}
-
 /* Closes a connection that has had its answer; else the one that has been silent longest, if possible one
  * without a member's certificate: members speak at once. False: there is none but the newest. */
 static bool make_place(struct fl__transport *transport)
@@ -391,7 +385,7 @@ static bool make_place(struct fl__transport *transport)
             continue;
         oldest = channel;
         answered = channel->is_finishing && channel->is_shut_down ? channel : answered;
-        stranger = has_members_certificate(transport, channel) ? stranger : channel;
+        stranger = fl__certificate_is_of_member(transport, channel) ? stranger : channel;
     }
     if (oldest)
         fl__channel_close(answered ? answered : stranger ? stranger : oldest);

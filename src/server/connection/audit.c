@@ -366,6 +366,21 @@ static void write_line(const struct fl__audit *audit, enum fl__audit_outcome out
                    has_why ? " why=\"" : "", why, has_why ? "\"" : "");
 }
 
+void fl__audit_join(struct fl_server *server, const char *certificate, const struct fl__bytes *args,
+                    uint32_t arg_count, enum fl__audit_outcome outcome, const char *why)
+{
+    struct fl__audit audit = {.server = server};
+    struct text who = text_in(audit.who, sizeof audit.who);
+    char command[COMMAND_SIZE];
+    put_field(&who, "by", fl__bytes_of("join"), NAME_SIZE);
+    if (certificate != NULL)
+        put_field(&who, "certificate", fl__bytes_of(certificate), NAME_SIZE);
+    else
+        put_field(&who, "user", fl__bytes_of("default"), NAME_SIZE);
+    describe_command(KIND_MEMBER, args, arg_count, command);
+    write_line(&audit, outcome, command, why);
+}
+
 /* The transaction as a whole was applied. Its commands have replies of their own, unless the reply exceeded a
  * limit, or ONCE knew the token. */
 static void write_transaction(const struct fl__audit *audit)

@@ -31,6 +31,11 @@ struct fl__audit_origin {
 struct fl__audit *fl__audit_begin_own(struct fl_server *server, const struct fl__audit_origin *origin,
                                       const struct fl__bytes *args, uint32_t arg_count);
 
+/* Writes the line for a node's request to join, as the call of FAIRLEAD MEMBER that it stands for.
+ * `certificate` NULL: the node has shown a password, or none. */
+void fl__audit_join(struct fl_server *server, const char *certificate, const struct fl__bytes *args,
+                    uint32_t arg_count, enum fl__audit_outcome outcome, const char *why);
+
 /* Notes the reply to one command of a transaction. */
 void fl__audit_note(struct fl__audit *audit, const struct fl__command *command, struct fl__bytes reply);
 /* Writes the lines, and frees *audit, which may be NULL and is NULL afterwards. `was_sent`: the call passed

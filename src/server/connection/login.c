@@ -309,13 +309,18 @@ bool fl__users_are_changing(const struct fl_server *server)
     return server->task.held == FL__HELD_BEGUN && server->users->changes != server->logins->users_seen;
 }
 
+bool fl__login_default_may(const struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count)
+{
+    const struct fl__command *command = fl__command_find(&fl__commands, args, arg_count, NULL);
+    uint32_t arg;
+    return command != NULL &&
+           fl__user_check(default_user(server), &fl__commands, command, args, arg_count, &arg) == FL__ALLOWED;
+}
+
 bool fl__login_all_may_look(const struct fl_server *server)
 {
     const struct fl__bytes look[] = {fl__bytes_of("fairlead"), fl__bytes_of("view")};
-    const struct fl__command *command = fl__command_find(&fl__commands, look, 2, NULL);
-    uint32_t arg;
-    return !fl__users_are_changing(server) && !needs_login(server) && command != NULL &&
-           fl__user_check(default_user(server), &fl__commands, command, look, 2, &arg) == FL__ALLOWED;
+    return !fl__users_are_changing(server) && !needs_login(server) && fl__login_default_may(server, look, 2);
 }
 
 bool fl__login_is_changed_by(const struct fl__command *command)

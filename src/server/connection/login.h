@@ -76,6 +76,8 @@ void fl__login_state_destroy(struct fl__login_state *logins); /* NULL is allowed
 #define FL__USER_PASS_SIZE 17
 void fl__login_pass_text(uint64_t pass, char out[FL__USER_PASS_SIZE]);
 bool fl__login_is_member(const struct fl_server *server, struct fl__bytes name);
+/* Whether the rules of the default user allow this call. */
+bool fl__login_default_may(const struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count);
 /* Whether the default user may see the cluster, and everybody is that one without a password. */
 bool fl__login_all_may_look(const struct fl_server *server);
 

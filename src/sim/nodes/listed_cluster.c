@@ -1,6 +1,7 @@
 /* listed_cluster.c - draws the runs whose nodes start from a list of members, and steps these nodes. */
 #include "sim/nodes/listed_cluster.h"
 
+#include "host/node/host.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/power.h"
@@ -45,7 +46,6 @@ void fl__listed_cluster_draw(struct fl_sim_life *life)
         life->nodes[n].start_at = fl__chance_octave(&chance, 1, 1500) * FL__MILLISECOND;
         life->nodes[n].is_halted = n >= list->listed_count;
     }
-    list->joins_on_peer_port = fl__chance_is(&chance, 500);
     list->namesake.listed = &list->processes[FL__LIFE_NODES_MAX];
     list->chance = chance;
 }
@@ -68,8 +68,10 @@ static void join(struct fl__life_node *node)
     const bool was_asking = startup->peer_join.probe || startup->peer_join.pending_since != 0;
     fl__startup_step(startup);
     if (!was_asking && startup->peer_join.probe)
-        fl__listed_node_tell_asking(node, startup->node);
-    if (startup->progress.is_added && node->life->member_list->joins_on_peer_port)
+        fl__life_tell(node, "note", true,
+                      startup->node->identity.is_joiner ? "asks to be added"
+                                                        : "asks to be added as a late founder");
+    if (startup->progress.is_added)
         fl__mark(node->life->result, FL__MARK_LIST_JOINED_ON_PEER_PORT);
     if (startup->phase != FL__STARTUP_STARTS_OVER)
         return;
@@ -82,9 +84,13 @@ static void step_startup(struct fl__life_node *node)
 {
     if (!fl__node_runs(node) || fl__node_is_paused(node) || fl__memory_is_crashed(node->io))
         return;
-    if (node->listed->startup.phase == FL__STARTUP_DISCOVERING)
+    const enum fl__startup_phase phase = node->listed->startup.phase;
+    if (phase != FL__STARTUP_DISCOVERING && phase != FL__STARTUP_JOINING)
+        return;
+    fl__listed_node_use_password(node);
+    if (phase == FL__STARTUP_DISCOVERING)
         discover(node);
-    else if (node->listed->startup.phase == FL__STARTUP_JOINING)
+    else
         join(node);
 }
 

@@ -12,13 +12,13 @@
 
 struct fl__listed_cluster {
     struct fl__chance chance;
-    uint32_t listed_count;   /* The list names the first nodes. A process reads it once, when it starts. */
-    uint32_t edition;        /* Rises when a listed address changes. */
-    bool has_certificates;   /* They fix the id of each cluster that the nodes create. */
-    bool joins_on_peer_port; /* As embedded nodes do. Otherwise a request goes straight to the leader. */
-    fl_time_us quiet_us;     /* See struct fl_discovery_options. */
-    uint32_t members;        /* The nodes that should be voters, as bits. */
+    uint32_t listed_count; /* The list names the first nodes. A process reads it once, when it starts. */
+    uint32_t edition;      /* Rises when a listed address changes. */
+    bool has_certificates; /* They fix the id of each cluster that the nodes create. */
+    fl_time_us quiet_us;   /* See struct fl_discovery_options. */
+    uint32_t members;      /* The nodes that should be voters, as bits. */
     fl_time_us work_at;
+    const char *password; /* A valid one, which joining nodes show; NULL: the cluster needs none. */
 
     /* What the operator knows, and the rules rely on. */
     bool was_whole;                       /* All first members have been voters at once. */

@@ -185,7 +185,7 @@ static void hand_out_list(struct episode *episode)
 {
     for (uint32_t n = 0; n < episode->life->plan.count; n++) {
         const struct fl__life_node *node = &episode->life->nodes[n];
-        const bool seeks_member = episode->list->joins_on_peer_port && node->listed->startup.is_asking;
+        const bool seeks_member = node->listed->startup.is_asking;
         if (fl__node_runs(node) && node->listed->edition != episode->list->edition &&
             (fl__listed_node_is_discovering(node) || seeks_member || n >= episode->list->listed_count))
             stop(episode, 1u << n);

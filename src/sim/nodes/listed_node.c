@@ -1,61 +1,22 @@
 /* listed_node.c - the process of a node that starts from a list of members: see listed_node.h. */
 #include "sim/nodes/listed_node.h"
 
+#include "host/members/discovery_rules.h"
 #include "host/node/host.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/listed_cluster.h"
 
 #include <string.h>
 
-#define ASK_EVERY_US (100 * FL__MILLISECOND)
-
-/* ---------------------------------------------------------------------------------------- asking a leader */
-
-void fl__listed_node_tell_asking(struct fl__life_node *node, const struct fl_node *open)
-{
-    fl__life_tell(node, "note", true,
-                  open->identity.is_joiner ? "asks to be added" : "asks to be added as a late founder");
-}
-
-static void on_answer(void *context, const struct fl_change_outcome *outcome)
-{
-    struct fl__listed_node *process = context;
-    if (!process->is_request_old)
-        process->progress =
-            (struct fl__join_progress){.is_added = outcome->result == FL_OK, .refusal = outcome->why};
-    process->is_asking = process->is_request_old = false;
-}
-
-/* The program asks on the leader's Redis port. Here the request is a call, if the link is up. */
-static void ask_leader(void *context, const struct fl_discovery_plan *plan,
-                       struct fl__join_progress *progress)
-{
-    struct fl__life_node *node = context;
-    struct fl_sim_life *life = node->life;
-    struct fl__listed_node *process = node->listed;
-    const struct fl_node *open = process->startup.node;
-    const struct fl_node_change change = {.what = FL_CHANGE_REPLACE,
-                                          .name = node->name,
-                                          .id = open->identity.incarnation,
-                                          .address = node->peer,
-                                          .is_learner = open->identity.is_learner};
-    (void)plan;
-    *progress = process->progress;
-    if (progress->is_added || process->is_asking || fl__life_now(life) < process->ask_at)
-        return;
-    const uint32_t first = (uint32_t)fl__chance_below(&life->member_list->chance, life->plan.count);
-    process->ask_at = fl__life_now(life) + ASK_EVERY_US;
-    for (uint32_t k = 0; k < life->plan.count && !process->is_asking; k++) {
-        const struct fl__life_node *other = &life->nodes[(first + k) % life->plan.count];
-        struct fl_node *leader = fl__listed_node_get(other);
-        process->is_asking = leader && !life->world->cut[node->number + 1][other->number + 1] &&
-                             fl_node_change(leader, &change, on_answer, process) == FL_OK;
-    }
-    if (process->is_asking)
-        fl__listed_node_tell_asking(node, open);
-}
-
 /* -------------------------------------------------------------------------------------------- the startup */
+
+void fl__listed_node_use_password(struct fl__life_node *node)
+{
+    struct fl__listed_node *process = node->listed;
+    fl__startup_show_login(&process->settings, node->life->member_list->password);
+    if (fl__listed_node_is_discovering(node))
+        fl__discovery_sightings(process->startup.discovery)->login = process->settings.login;
+}
 
 static void read_list(struct fl__life_node *node)
 {
@@ -66,10 +27,9 @@ static void read_list(struct fl__life_node *node)
         .cluster_id = list->has_certificates ? node->life->cluster_id : NULL,
         .quiet_us = list->quiet_us,
         .is_learner = (list->learners >> node->number & 1) && !fl__life_is_witness(node),
-        .accepts_joins = list->joins_on_peer_port,
-        .hooks.ask_leader = list->joins_on_peer_port ? NULL : ask_leader,
-        .context = node,
+        .accepts_joins = true, /* For a bare node. A server has installed its gate before. */
     };
+    fl__startup_show_login(settings, list->password);
     fl__life_members(node->life, settings->members);
     node->listed->edition = list->edition;
     if (node == &list->namesake && list->lists_namesake)
@@ -90,8 +50,6 @@ bool fl__listed_node_start(struct fl__life_node *node, const struct fl_node_opti
     if (process->startup.phase == FL__STARTUP_STARTS_OVER)
         start_over(node, options->directory);
     process->started_at = fl__life_now(node->life);
-    process->is_request_old = process->is_asking;
-    process->progress = (struct fl__join_progress){0};
     read_list(node);
     if (fl__startup_begin(&process->startup, node->io, options, &process->settings, &node->report) != FL_OK)
         fl__life_fail(node->life, FL__RULE_S1, node->report.text);

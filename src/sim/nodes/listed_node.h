@@ -16,16 +16,12 @@ struct fl__listed_node {
     uint32_t edition;
     fl_time_us started_at;
     struct fl_node *bare;
-
-    /* A request that stands for one on the leader's Redis port. */
-    bool is_asking;      /* A leader has a request of this node, */
-    bool is_request_old; /* which an earlier process has made. */
-    fl_time_us ask_at;
-    struct fl__join_progress progress;
 };
 
 /* Begins a process. True: its directory is unused, and a discovery runs. */
 bool fl__listed_node_start(struct fl__life_node *node, const struct fl_node_options *options);
+/* Gives a running process the cluster's present password. An operator would restart the node with it. */
+void fl__listed_node_use_password(struct fl__life_node *node);
 /* Replaces the members, the cluster id and the join in *options. */
 void fl__listed_node_fill_options(const struct fl__life_node *node, struct fl_node_options *options);
 /* True: the node must stay out of the clients' cluster, and was opened bare. */
@@ -34,8 +30,6 @@ void fl__listed_node_opened(struct fl__life_node *node, const struct fl_node_opt
 bool fl__listed_node_is_discovering(const struct fl__life_node *node);
 /* The node's core and transport, whether it runs a server or is bare; NULL: it is not open. */
 struct fl_node *fl__listed_node_get(const struct fl__life_node *node);
-/* Reports that the node asks a leader to add it. */
-void fl__listed_node_tell_asking(struct fl__life_node *node, const struct fl_node *open);
 /* Ends a process that runs no server, and then calls fl__node_closed(). */
 void fl__listed_node_close(struct fl__life_node *node);
 /* Opens a node whose state machine ignores all entries and snapshots. False: the report says why not. */

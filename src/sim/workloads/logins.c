@@ -20,6 +20,7 @@
 
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
+#include "sim/nodes/listed_cluster.h"
 #include "sim/nodes/power.h"
 #include "sim/workloads/redis.h"
 
@@ -42,6 +43,12 @@ static struct fl_sim_life *life_of(const struct fl__logins *logins)
 static fl_time_us now_of(const struct fl__logins *logins)
 {
     return fl__life_now(life_of(logins));
+}
+
+static void give_to_joining_nodes(const struct fl__logins *logins, const char *password)
+{
+    if (logins->redis->life->member_list)
+        logins->redis->life->member_list->password = password;
 }
 
 static bool is_reset(uint32_t password)
@@ -104,6 +111,7 @@ static void on_changed(void *context, uint32_t list, const char *bytes, size_t s
     logins->states[NO_PASSWORD] = FL__PASSWORD_REVOKED;
     logins->states[FILE_PASSWORD] = logins->files.are_used ? FL__PASSWORD_UNSURE : FL__PASSWORD_REVOKED;
     logins->count = FIRST_NUMBERED;
+    give_to_joining_nodes(logins, FL__SIM_MAIN_PASSWORD);
 }
 
 /* The oldest numbered password that is valid; 0: there is none. */
@@ -534,6 +542,7 @@ void fl__logins_open(struct fl__logins *logins, struct fl__redis *redis)
     logins->admin = (struct fl__sim_client){.redis = redis, .is_bound = true, .is_stopped = true};
     fl__password_files_init(&logins->files, redis->life, has_file);
     fl__password_model_init(&logins->model, &logins->files);
+    give_to_joining_nodes(logins, has_file ? FL__SIM_FILE_PASSWORD : NULL);
     fl__client_open(&logins->admin);
     think_soon(logins);
 }

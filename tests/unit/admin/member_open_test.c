@@ -1,5 +1,7 @@
 /* member_open_test.c - fl_member_open() on the engine in memory. The call waits, so each process runs it on a
  * coroutine, which pauses in the engine's wait(). The state machine counts its commands. */
+#include "base/sha256.h"
+#include "host/members/joins.h"
 #include "support/member_processes.h"
 
 TEST(test_empty_nodes_bootstrap_and_a_member_restarts_without_the_others)
@@ -547,6 +549,65 @@ TEST(test_a_node_cannot_ask_in_the_place_of_another_member)
     forged =
         (struct fl__hello){.incarnation = processes[3].node->identity.incarnation, .application = "other"};
     assert_int_equal(ask_with_forged_hello().why, FL_CHANGE_CLUSTER);
+    end();
+}
+
+static struct fl__join_login judged; /* The login that the gate has seen last. */
+
+static enum fl__join_state refuse_login(void *context, const struct fl__hello *question)
+{
+    (void)context;
+    judged = question->login;
+    return FL__JOIN_WRONG_PASSWORD;
+}
+
+static void note_nothing(void *context, const struct fl__hello *question,
+                         const struct fl__join_answer *answer)
+{
+    (void)context, (void)question, (void)answer;
+}
+
+static bool always(struct fl_io *io)
+{
+    (void)io;
+    return true;
+}
+
+/* The answer to a request of n0 at n1. */
+static enum fl__join_state ask_with_login(const struct fl__join_login *login)
+{
+    struct fl__probe *probe = fl__probe_begin(&processes[0].node->transport, "127.0.0.1:7001", "n1");
+    probe->asks_to_join = true;
+    probe->login = *login;
+    fl__node_wake(processes[0].node);
+    AWAIT(probe->is_answered);
+    const enum fl__join_state state = probe->hello.join.state;
+    fl__probe_end(probe);
+    return state;
+}
+
+TEST(test_a_gate_judges_each_request_and_gets_no_hash_from_a_node_with_a_certificate)
+{
+    static const struct fl__join_gate gate = {.judge = refuse_login, .note = note_nothing};
+    struct fl__join_login login = {0};
+    begin();
+    processes[1].member.refuses_joins = true;
+    bootstrap();
+    assert_int_equal(fl__joins_accept(processes[1].node, &gate, NULL), FL_OK);
+    assert_int_equal(ask_with_login(&login), FL__JOIN_IGNORED);
+    login.is_shown = true;
+    fl__sha256_text(fl__bytes_of("secret"), login.hash);
+    assert_int_equal(ask_with_login(&login), FL__JOIN_WRONG_PASSWORD);
+    assert_string_equal(judged.hash, login.hash);
+
+    struct fl_io *io = processes[0].node->transport.io;
+    const struct fl_io_vtable *plain = io->vtable;
+    struct fl_io_vtable certified = *plain;
+    certified.requires_certificates = always;
+    io->vtable = &certified;
+    assert_int_equal(ask_with_login(&login), FL__JOIN_WRONG_PASSWORD);
+    io->vtable = plain;
+    assert_string_equal(judged.hash, "");
     end();
 }
 

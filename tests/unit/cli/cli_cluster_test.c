@@ -487,7 +487,7 @@ static void test_a_node_that_joined_in_vain_takes_its_old_place_once_it_says_so(
     do {
         assert_runs(place, 5, "doctor", "--timeout", "60s");
         usleep(50000);
-    } while (strstr(place->output, "n2 has lost its data [FL4022]") == NULL);
+    } while (strstr(place->output, "another member has this name") == NULL);
     assert_said(place, "member replace n2 n2 127.0.0.1:");
     end_process(pid);
     pid = serve_n2(place, "--join", join, "--replace");

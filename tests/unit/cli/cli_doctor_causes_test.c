@@ -273,7 +273,7 @@ TEST(test_a_lost_node_gets_only_the_remedy_for_its_settings)
     assert_false(first_finding_mentions("--"));
 
     ASSERT_FOUND(make_exam_with_lists("none", "none"), 4001);
-    assert_says("--join 10.0.0.1:7600 --replace");
+    assert_says("--join 10.0.0.1:7601 --replace");
     assert_false(first_finding_mentions("--members") || first_finding_mentions("--advertise"));
 
     /* A node of an older version does not say whether it has a list. */

@@ -36,7 +36,7 @@ static void test_who_is_down_is_named_with_what_starts_it(void **state)
     silence(exam, 2);
     ASSERT_FOUND(exam, 4001);
     assert_says("start n3 with an empty directory");
-    assert_says("--join 10.0.0.1:7600 --replace");
+    assert_says("--join 10.0.0.1:7601 --replace");
     assert_says("if it has --members, it needs nothing else");
     assert_says("--advertise 10.0.0.3");
 }
@@ -792,7 +792,7 @@ static void test_another_machine_is_not_told_to_join_at_loopback(void **state)
     snprintf(exam->survey.views[0].address, FL_ADDRESS_MAX, "127.0.0.1:7600");
     silence(exam, 2);
     ASSERT_FOUND(exam, 4001);
-    assert_says("--join 10.0.0.1:7600 --replace");
+    assert_says("--join 10.0.0.1:7601 --replace");
 }
 
 static void test_a_small_limit_is_not_always_nearly_reached(void **state)

@@ -226,7 +226,7 @@ TEST(test_a_lost_witness_comes_back_as_a_witness)
     silence(exam, 2);
     ASSERT_FOUND(exam, FL__CODE_SILENT);
     assert_says("which include --witness");
-    assert_says("--join 10.0.0.1:7600 --replace");
+    assert_says("--join 10.0.0.1:7601 --replace");
 
     exam = make_cluster(2, 1);
     silence(exam, 2);
@@ -261,7 +261,7 @@ TEST(test_nobody_is_told_to_join_through_a_witness)
     let_lead(exam, 2);
     silence(exam, 0);
     ASSERT_FOUND(exam, FL__CODE_SILENT, FL__CODE_ONE_DATA_VOTER);
-    assert_says("--join 10.0.0.2:7600 --replace");
+    assert_says("--join 10.0.0.2:7601 --replace");
 }
 
 TEST(test_a_witness_that_leads_is_a_finding_only_if_that_lasts)

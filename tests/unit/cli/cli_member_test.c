@@ -2,7 +2,6 @@
  * see support/played.h. */
 #include "cli/common/cli.h"
 #include "cli/query/member_wait.h"
-#include "cli/serve/join.h"
 #include "support/command_line.h"
 #include "support/played.h"
 #include "support/test.h"
@@ -263,62 +262,4 @@ TEST(test_names_and_addresses_are_checked_before_anybody_is_asked)
     assert_says(ear.heard, "7601 is not a valid address");
     assert_int_equal(refuse(DONE, &ear, "member add", 2, name), FL__EXIT_USAGE);
     assert_says(ear.heard, "n 4 is not a valid node name");
-}
-
-static bool join(struct fl__joining *joining, struct fl_node_options *node, unsigned port, struct ear *ear)
-{
-    struct fl__command_line call;
-    char address[32];
-    *joining = (struct fl__joining){.join = {.contact_count = 0}};
-    *node = (struct fl_node_options){.name = "n2"};
-    snprintf(address, sizeof address, "127.0.0.1:%u", port);
-    assert_true(SERVE(&call, ear, "--join", address, "--replace"));
-    begin_listening(ear);
-    bool is_good = fl__join_prepare(joining, &call.settings, NULL, node);
-    stop_listening(ear);
-    fl__settings_release(&call.settings);
-    return is_good;
-}
-
-TEST(test_a_node_that_joins_learns_of_the_cluster_from_any_member)
-{
-    struct played nodes[3];
-    struct fl__joining joining;
-    struct fl_node_options node;
-    struct ear ear;
-    start_three(nodes, DONE);
-    assert_true(join(&joining, &node, nodes[1].port, &ear));
-    assert_int_equal(node.cluster_id[0], 0x61);
-    assert_string_equal(node.join->replaces, "n2");
-    assert_int_equal(node.join->contact_count, 2); /* Not the one that it replaces. */
-    for (unsigned k = 0; k < 2; k++)
-        assert_string_not_equal(node.join->contacts[k].name, "n2");
-    unsigned port = nodes[1].port;
-    played_stop(nodes, 3);
-    assert_false(join(&joining, &node, port, &ear));
-    assert_says(ear.heard, "[FL1030]");
-    assert_says(ear.heard, "nothing listens there");
-}
-
-TEST(test_catching_up_is_told_with_its_speed)
-{
-    char text[128];
-    static const struct fl__lag now = {.commit = 50000, .behind = 12400};
-    static const struct {
-        struct fl__lag before;
-        fl_time_us passed;
-        const char *told;
-    } cases[] = {
-        {{50000, 15500}, 1000000, "12,400 behind, gains 3,100/s, 4.0 s left"},
-        {{0, 0}, 1000000, "12,400 behind"},
-        {{50000, 12400}, 1000000, "12,400 behind"},
-        {{49000, 12000}, 0, "12,400 behind"},
-        {{32000, 8400}, 2000000, "12,400 behind, falls behind: writes 9,000/s, link 7,000/s"},
-        {{45000, 7400}, 1000000, "12,400 behind, falls behind: writes 5,000/s, link 0/s"},
-        {{32000, 12000}, 2000000, "12,400 behind"}, /* As far as is to be seen, it keeps up. */
-    };
-    for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
-        fl__member_progress(&cases[k].before, &now, cases[k].passed, text, sizeof text);
-        assert_string_equal(text, cases[k].told);
-    }
 }

@@ -1,4 +1,4 @@
-/* cli_peer_join_test.c - a real server takes no request to join on its peer port, which has no password. */
+/* cli_peer_join_test.c - a real server ignores a request to join without a login, as of an embedded node. */
 #include <fairlead/member.h>
 
 #include "support/place.h"
@@ -32,7 +32,7 @@ static void on_deadline(struct fl_io_op *op)
     fl_io_uv_stop(op->owner);
 }
 
-TEST(test_a_server_ignores_a_request_to_join_on_its_peer_port)
+TEST(test_a_server_ignores_a_request_to_join_that_has_no_login)
 {
     struct place place;
     char server_path[160], own_path[160];

@@ -40,7 +40,7 @@ TEST(test_another_machine_gets_its_own_addresses_and_files)
     begin(&start, "/my data", options);
     check(fl__start_other(&start, &second, true),
           "fairlead serve --dir '/my data' --name db2 --listen 10.0.0.2:7600 --peer 10.0.0.2:7601 "
-          "--web 127.0.0.1:7602 --password-file /db10/pw --tls-cert /etc/db2.crt --join 10.0.0.1:7600");
+          "--web 127.0.0.1:7602 --password-file /db10/pw --tls-cert /etc/db2.crt --join 10.0.0.1:7601");
     check(fl__start_ask(&start, "status"), "fairlead status --node 10.0.0.1:7600 --password-file /db10/pw");
     fl__start_release(&start);
 }
@@ -55,7 +55,7 @@ TEST(test_nodes_that_listen_on_all_addresses_advertise_their_own)
         "fairlead serve --dir /data/db1 --listen 0.0.0.0:7600 --peer 0.0.0.0:7601 --advertise 10.0.0.1 --insecure");
     check(fl__start_other(&start, &second, true),
           "fairlead serve --dir /data/db2 --name db2 --listen 0.0.0.0:7600 --peer 0.0.0.0:7601 "
-          "--advertise 10.0.0.2 --insecure --join 10.0.0.1:7600");
+          "--advertise 10.0.0.2 --insecure --join 10.0.0.1:7601");
     fl__start_release(&start);
 }
 

@@ -292,7 +292,7 @@ static void test_the_doctor_names_the_keys_that_differ_until_they_are_written_ag
     assert_says(said, "differ in the log's clock (by ");
     assert_says(said, "start n2 with an empty directory");
     assert_says(said, "--replace\n");
-    assert_null(strstr(said, "--join 127.0.0.1:8410")); /* The address of n2 itself. */
+    assert_null(strstr(said, "--join 127.0.0.1:8411")); /* The address of n2 itself. */
 }
 
 /* Runs `fairlead backup` with this; its exit code. */

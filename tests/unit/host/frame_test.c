@@ -276,7 +276,7 @@ static void test_an_answer_to_a_joining_node_has_as_many_ancestors_as_fit(void *
 {
     struct fl__hello sent = {.level = 4,
                              .name = "n1",
-                             .join = {FL__JOIN_ENDED, FL_EREFUSED, FL_CHANGE_USED},
+                             .join = {FL__JOIN_ENDED, FL_EREFUSED, FL_CHANGE_USED, ""},
                              .ancestry.count = FL_ANCESTORS_MAX};
     (void)state;
     for (uint8_t k = 0; k < FL_ANCESTORS_MAX; k++)
@@ -305,6 +305,37 @@ static void test_an_answer_to_a_joining_node_has_as_many_ancestors_as_fit(void *
 
     sent.level = 0; /* The form of the first release has no place for them. */
     assert_int_equal(write_and_read(&sent).ancestry.count, 0);
+}
+
+static void test_a_login_and_the_member_of_a_refusal_fit_beside_the_longest_names(void **state)
+{
+    struct fl__hello sent = {.level = 4, .script_hash = 9, .only_adds = true, .login.is_shown = true};
+    struct fl__buffer out = {0};
+    struct fl__frame frame;
+    (void)state;
+    struct fl__hello got = write_and_read(&sent);
+    assert_true(got.only_adds && got.login.is_shown && got.login.hash[0] == '\0');
+    memset(sent.name, 'n', sizeof sent.name - 1);
+    memset(sent.target, 't', sizeof sent.target - 1);
+    memset(sent.client, 'c', sizeof sent.client - 1);
+    memset(sent.address, 'a', sizeof sent.address - 1);
+    memset(sent.seen_host, 's', sizeof sent.seen_host - 1);
+    memset(sent.application, 'p', sizeof sent.application - 1);
+    memset(sent.login.hash, 'f', FL__JOIN_HASH_SIZE);
+    assert_string_equal(write_and_read(&sent).login.hash, sent.login.hash);
+
+    sent.login.hash[10] = '\0';
+    fl__frame_put_hello(&out, &sent);
+    assert_int_equal(fl__frame_open(out.data, out.size, &frame), FL_OK);
+    assert_int_equal(fl__frame_get_hello(&frame, &got), FL_EMESSAGE);
+    fl__buffer_release(&out);
+
+    sent.login = (struct fl__join_login){0};
+    sent.target[0] = '\0'; /* An answer has neither. */
+    sent.join.state = FL__JOIN_ENDED;
+    sent.ancestry.count = FL_ANCESTORS_MAX;
+    memset(sent.join.member, 'm', sizeof sent.join.member - 1);
+    assert_string_equal(write_and_read(&sent).join.member, sent.join.member);
 }
 
 static void test_forwarded_commands_read_in_their_order(void **state)
@@ -363,6 +394,7 @@ int main(void)
         cmocka_unit_test(test_a_greeting_reads_as_it_was_written),
         cmocka_unit_test(test_a_greeting_with_all_that_it_can_have_is_not_too_long),
         cmocka_unit_test(test_an_answer_to_a_joining_node_has_as_many_ancestors_as_fit),
+        cmocka_unit_test(test_a_login_and_the_member_of_a_refusal_fit_beside_the_longest_names),
         cmocka_unit_test(test_forwarded_commands_read_in_their_order),
         cmocka_unit_test(test_clocks_read_as_they_were_written),
     };

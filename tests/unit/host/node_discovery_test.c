@@ -152,6 +152,76 @@ TEST(test_a_witness_joins_no_cluster_that_cannot_have_one)
     assert_int_equal(decide(&sightings, 0).step, FL_DISCOVERY_JOIN);
 }
 
+static struct fl__hello server(const struct fl__sightings *sightings, uint32_t k, uint16_t protocol)
+{
+    struct fl__hello hello = member(sightings, k, 9);
+    hello.protocol_max = protocol;
+    return hello;
+}
+
+static void hear_verdict(struct fl__sightings *sightings, uint32_t k, enum fl__join_state state)
+{
+    struct fl__sighting answer = sightings->answers[k];
+    answer.has_shown_login = true;
+    answer.hello.join.state = state;
+    fl__sightings_answer(sightings, k, &answer, 0);
+}
+
+TEST(test_a_server_joins_only_after_a_member_has_admitted_it)
+{
+    struct fl__sightings sightings;
+    begin_rules(&sightings, 2);
+    sightings.login = (struct fl__join_login){.is_shown = true, .hash = "a"};
+    struct fl__hello hello = server(&sightings, 0, FL__PROTOCOL_LOGINS);
+    hear(&sightings, 0, hello);
+    assert_waits(decide(&sightings, 0), "asks whether it admits this node");
+    assert_true(fl__sightings_is_login_due(&sightings, 0, 0));
+    assert_false(fl__sightings_is_login_due(&sightings, 1, 0)); /* It is no member. */
+
+    hear_verdict(&sightings, 0, FL__JOIN_UNCHECKED);
+    assert_waits(decide(&sightings, 0), "is not ready");
+    assert_false(fl__sightings_is_turned_away(&sightings));
+    hear_verdict(&sightings, 0, FL__JOIN_WRONG_PASSWORD);
+    hear(&sightings, 0, hello); /* The verdict outlasts answers to questions without the login. */
+    assert_waits(decide(&sightings, 0), "does not accept this node's password");
+    assert_true(fl__sightings_is_turned_away(&sightings));
+    assert_false(fl__sightings_is_login_due(&sightings, 0, NODES_SECOND));
+    assert_true(fl__sightings_is_login_due(&sightings, 0, LATER_US));
+
+    hear_verdict(&sightings, 0, FL__JOIN_ADMITTED);
+    assert_int_equal(decide(&sightings, 0).step, FL_DISCOVERY_JOIN);
+    hello.boot++; /* The next process at that address may belong to another cluster. */
+    hear(&sightings, 0, hello);
+    assert_waits(decide(&sightings, 0), "asks whether it admits this node");
+}
+
+TEST(test_a_server_joins_through_neither_an_older_version_nor_a_witness)
+{
+    struct fl__sightings sightings;
+    begin_rules(&sightings, 2);
+    sightings.login.is_shown = true;
+    hear(&sightings, 1, as_witness(server(&sightings, 1, FL__PROTOCOL_LOGINS)));
+    assert_waits(decide(&sightings, 0), "a witness, which cannot check a password");
+    assert_false(fl__sightings_is_login_due(&sightings, 1, 0));
+    sightings.shows_certificate = true;
+    assert_true(fl__sightings_is_login_due(&sightings, 1, 0));
+    sightings.shows_certificate = false;
+
+    hear(&sightings, 1, server(&sightings, 1, FL__PROTOCOL_LOGINS - 1));
+    assert_waits(decide(&sightings, 0), "runs a version before 0.12.0");
+    assert_false(fl__sightings_is_login_due(&sightings, 1, 0));
+    assert_true(fl__sightings_is_turned_away(&sightings));
+
+    struct fl__hello upgraded = server(&sightings, 0, FL__PROTOCOL_LOGINS);
+    upgraded.ancestry.count = 1;
+    hear(&sightings, 0, upgraded);
+    assert_false(fl__sightings_is_turned_away(&sightings));
+    hear_verdict(&sightings, 0, FL__JOIN_ADMITTED);
+    const struct fl_discovery_plan plan = decide(&sightings, 0);
+    assert_true(plan.step == FL_DISCOVERY_JOIN && plan.member_count == 1 && plan.ancestry.count == 1);
+    assert_string_equal(plan.members[0].name, "n0");
+}
+
 /* n0 has lost its volume during a bootstrap, and n2 is just adopting the id that n0 had before. */
 TEST(test_a_short_silence_still_leaves_time_to_hear_of_an_adopted_id)
 {
