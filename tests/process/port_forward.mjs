@@ -121,7 +121,7 @@ async function fullNodesKeepNoMemberOut() {
   for (const contact of [near, scene.leader]) {
     await scene.kill(lost);
     scene.remove(lost);
-    scene.startNode(lost, `--join ${scene.address(contact)} --replace`);
+    scene.startNode(lost, `--join ${scene.peer(contact)} --replace`);
     await until(`${lost} votes again`, async () => {
       const { members } = await scene.statusOf(scene.leader);
       const id = (await scene.statusOf(lost))?.id;
