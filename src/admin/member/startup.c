@@ -378,7 +378,8 @@ int fl__startup_discover(struct fl__startup *startup)
     while (startup->phase != FL__STARTUP_READY) {
         fl__startup_step(startup);
         const bool is_refused = is_turned_away(startup);
-        if (is_refused) /* The answer may have come after the step's plan, while the step waited for the disk. */
+        /* The reason must be up to date: the answer may have come while the step waited for the disk. */
+        if (is_refused)
             (void)has_plan(startup);
         if (is_refused || !fl__startup_pause(startup)) {
             fl__startup_finish(startup);

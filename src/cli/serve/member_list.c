@@ -1,7 +1,8 @@
 /* member_list.c - `serve --members` and `serve --join`: see member_list.h.
  *
- * A server shows a login when it joins, and demands one of others (server/admin/join_gate.h). Replicas have no
- * passwords. So a witness for replicas joins without a login, and takes requests as fl_member_open() does. */
+ * A server shows a login when it joins, and demands one of others (server/admin/join_gate.h). Replicas have
+ * no passwords. So a witness for replicas joins without a login, and takes requests as fl_member_open()
+ * does. */
 #include "cli/serve/member_list.h"
 
 #include <fairlead/server.h>

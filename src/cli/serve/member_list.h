@@ -1,7 +1,7 @@
 /* member_list.h - `serve --members` and `serve --join`: a node creates its cluster, or joins it.
  *
- * The library's startup (admin/member/startup.h) takes the steps. This module polls it, and shows its waits in
- * the server's status. A node without these options uses it too, to finish a join that it has begun. */
+ * The library's startup (admin/member/startup.h) takes the steps. This module polls it, and shows its waits
+ * in the server's status. A node without these options uses it too, to finish a join that it has begun. */
 #ifndef FL_CLI_SERVE_MEMBER_LIST_H
 #define FL_CLI_SERVE_MEMBER_LIST_H
 

@@ -1,8 +1,8 @@
 /* joins.h - a member passes on the requests of nodes that want to join.
  *
  * A joining node is no member yet, so it has no connection to the leader. It asks any member in a probe
- * (net/probe.h), and repeats the probe until the answer has the outcome. A server also shows a login. It first
- * does so without a request, while its directory is unused (discovery_rules.c).
+ * (net/probe.h), and repeats the probe until the answer has the outcome. A server also shows a login. It
+ * first does so without a request, while its directory is unused (discovery_rules.c).
  * See docs/design/node.md#joining. */
 #ifndef FL_HOST_MEMBERS_JOINS_H
 #define FL_HOST_MEMBERS_JOINS_H
