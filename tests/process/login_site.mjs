@@ -19,7 +19,7 @@ export const RELAY_OFFSET = 3;
 export const OVERLAP_S = 2;
 
 export const OK = '+OK';
-export const REFUSED_LOGIN = /^-(WRONGPASS|NOAUTH)/;
+const REFUSED_LOGIN = /^-(WRONGPASS|NOAUTH)/;
 
 // Sends commands in one piece, and resolves to their replies without the last line end. The words of a command are
 // separated by single spaces. After the end of the connection, a reply is '(closed)'.
@@ -116,6 +116,15 @@ class Node {
     return replies.some((reply) => REFUSED_LOGIN.test(reply)) ? 'refused' : replies.join(', ');
   }
 
+  // A leader whose majority is 0.2 s late, as on a busy machine, answers a wrong login with CLUSTERDOWN and the opinion
+  // of its own log. That is not the cluster's verdict, so this asks again.
+  confirmedVerdict(login) {
+    return this.waitUntil(`confirms its verdict on ${login}`, async () => {
+      const verdict = await this.judge(login);
+      return !/^-CLUSTERDOWN .*its own data says/.test(verdict) && verdict;
+    });
+  }
+
   async setting(login, name) {
     return (await this.must(login, `CONFIG GET ${name}`)).split('\r\n')[4];
   }
@@ -164,7 +173,7 @@ export class Site extends Operator {
   }
 
   async verdicts(login) {
-    return Promise.all(this.serving.map((node) => node.judge(login)));
+    return Promise.all(this.serving.map((node) => node.confirmedVerdict(login)));
   }
 
   // `verdict` is 'accepted' or 'refused'. All nodes must give it now.

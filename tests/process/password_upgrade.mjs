@@ -101,7 +101,7 @@ async function faultsInAMixedCluster(site) {
     await give([n1], 'stray');
     return { maxmemoryPolicy: 'allkeys-lru' };
   });
-  for (const node of [n2, n3]) assert.equal(await node.judge('stray'), 'refused');
+  for (const node of [n2, n3]) assert.equal(await node.confirmedVerdict('stray'), 'refused');
   assert.equal(await n2.setting('secret', 'maxmemory-policy'), 'noeviction');
   await give([n1], 'secret');
 
