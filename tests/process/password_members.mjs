@@ -138,7 +138,7 @@ async function replacingADisk(site) {
   });
 
   await replaceDisk(n3);
-  await replaceDisk(n2, { members: undefined, join: n1.address, replace: '' });
+  await replaceDisk(n2, { members: undefined, join: n1.peer, replace: '' });
   await site.expect('refused', null);
   await clients.end();
 }
