@@ -4,6 +4,7 @@
 #include "admin/commands/commands.h"
 #include "host/members/joins.h"
 #include "server/connection/audit.h"
+#include "server/connection/file_login.h"
 #include "server/connection/login.h"
 #include "server/state/server.h"
 
@@ -39,6 +40,8 @@ static enum fl__join_state judge(void *context, const struct fl__hello *question
     fl_node_status(server->node, &status);
     if (server->options.node.is_witness || !status.ready || fl__users_are_changing(server))
         return FL__JOIN_UNCHECKED;
+    if (hash[0] != '\0' && fl__file_login_is_awaited(server, hash))
+        return FL__JOIN_UNCHECKED; /* The log is about to agree on it, as just after a restore. */
     if (!fl__login_admits_joiner(server, hash[0] != '\0' ? hash : NULL))
         return FL__JOIN_WRONG_PASSWORD;
     /* Without the right, the node may still open its directory, so that an operator can add it. */
