@@ -43,8 +43,11 @@ void fl__password_files_init(struct fl__password_files *files, struct fl_sim_lif
     if (!are_used)
         return;
     files->overlap_us = draw_overlap(&files->chance);
+    files->forgets_witnesses = fl__chance_is(&files->chance, 400);
     /* One wrong file from the start. A restored cluster may need all of its files to let the admin in. */
-    if (life->plan.count >= 3 && life->disaster.generation == 0 && fl__chance_is(&files->chance, 400))
+    const uint32_t mistake_chance = life->upgrade.from != 0 ? 900 : 400;
+    if (life->plan.count >= 3 && life->disaster.generation == 0 &&
+        fl__chance_is(&files->chance, mistake_chance))
         files->on_disk[fl__chance_below(&files->chance, life->plan.count)] = draw_mistake(&files->chance);
 }
 
@@ -102,7 +105,8 @@ bool fl__password_files_roll_out(struct fl__password_files *files)
     if (files->target >= FL__SIM_WHOLE_SECRETS && fl__chance_is(&files->chance, 300))
         files->target -= FL__SIM_WHOLE_SECRETS;
     for (uint32_t n = 0; n < files->life->plan.count; n++) {
-        if (files->on_disk[n] == files->target)
+        const bool is_forgotten = files->forgets_witnesses && fl__life_is_witness(&files->life->nodes[n]);
+        if (files->on_disk[n] == files->target || is_forgotten)
             continue;
         is_rolling = true;
         if (fl__chance_is(&files->chance, 500)) {

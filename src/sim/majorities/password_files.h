@@ -35,6 +35,7 @@ struct fl__password_files {
     struct fl__chance chance;
     bool are_used;  /* Otherwise no node has a file. */
     bool has_begun; /* The other clients do not depend on the files any more, so the operator may act. */
+    bool forgets_witnesses; /* Their files keep the old secret. */
     fl_time_us overlap_us;
     uint32_t target; /* The secret that is being rolled out. */
     uint32_t on_disk[FL__LIFE_NODES_MAX];

@@ -187,11 +187,12 @@ static void judge_first_standing(struct fl__password_model *model, uint32_t k,
 {
     const bool was_held = model->held_secrets >> k & 1;
     const bool may_be_held = model->offered_secrets >> k & 1;
+    const bool may_be_revoked = k == 0 && standing == FL__PASSWORD_IS_REVOKED; /* By logins.c. */
     const bool is_valid = standing <= FL__PASSWORD_IS_LEAVING;
     const bool is_inherited = life_of(model)->disaster.generation > 0;
     if (standing == FL__PASSWORD_IS_AGREED && model->may_agree >> k & 1)
         return; /* That entry was the agreement. */
-    if (was_held && k != 0 && standing != FL__PASSWORD_IS_LEAVING)
+    if (was_held && standing != FL__PASSWORD_IS_LEAVING && !may_be_revoked)
         fail(model, FL__RULE_L24, k, "was a member's before the upgrade, and gets no overlap");
     else if (is_valid && !may_be_held && is_inherited && standing != FL__PASSWORD_IS_ADDED)
         fail(model, FL__RULE_L26, k, "of the old cluster's files is valid in the new cluster");

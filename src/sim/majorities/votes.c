@@ -167,9 +167,14 @@ const struct fl__life_node *fl__votes_find_proposer(const struct fl_sim_life *li
 static fl_index find_shown_index(const struct fl__life_node *node)
 {
     const struct fl__store *store = runs_data_server(node) ? node->server->task.store : NULL;
-    if (store == NULL || store->index == 0 || store->load != NULL || store->broken)
+    const struct fl__disaster *disaster = &node->life->disaster;
+    if (store == NULL || store->load != NULL || store->broken || store->level < FL__AGREEMENT_LEVEL)
         return 0;
-    if (store->level < FL__AGREEMENT_LEVEL)
+    /* After a recovery, the entry that names the survivor as the only member still counts as an old one. */
+    const bool is_of_old_cluster =
+        store->index <= (disaster->generation > 0 ? disaster->inherited.first : 0) ||
+        store->revisions.restored_us < node->node->roster.restored_us;
+    if (is_of_old_cluster)
         return 0;
     const struct fl__task *task = &node->server->task;
     return task->held == FL__HELD_BEGUN ? task->held_entry.index - 1 : store->index;
@@ -178,10 +183,9 @@ static fl_index find_shown_index(const struct fl__life_node *node)
 const struct fl__life_node *fl__votes_find_newer_state(const struct fl_sim_life *life, fl_index *index)
 {
     const struct fl__life_node *newest = NULL;
-    const fl_index inherited = life->disaster.generation > 0 ? life->disaster.inherited.first : 0;
     for (const struct fl__life_node *node = life->nodes; node < life->nodes + life->plan.data_count; node++) {
         const fl_index shown = find_shown_index(node);
-        if (shown > *index && shown > inherited) {
+        if (shown > *index) {
             newest = node;
             *index = shown;
         }
