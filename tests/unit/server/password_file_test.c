@@ -318,6 +318,18 @@ TEST(test_the_last_password_stays)
     world_destroy(world);
 }
 
+TEST(test_the_last_password_stays_although_another_user_could_log_in)
+{
+    struct world *world = begin("old");
+    struct fl_io_stream *admin = log_in_as_old(world);
+    expect(admin, "ACL SETUSER other on ~* +@all >secret", OK);
+    change_all(world, "new");
+    expect(admin, "ACL SETUSER default <new", OK);
+    pass_overlap(world);
+    assert_true(accepts(world, "old"));
+    world_destroy(world);
+}
+
 TEST(test_an_empty_or_half_written_file_lets_nobody_in)
 {
     for (int was_unfinished = 0; was_unfinished < 2; was_unfinished++) {
