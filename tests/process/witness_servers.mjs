@@ -317,13 +317,14 @@ const cases = {
     return site;
   },
 
-  // The leader usually ends the password of a member that is down. A witness cannot, because it knows no users.
+  // A voter usually ends a replaced password. A witness cannot, because it knows no users, so the learner does.
   async oldPassword(site = new Site('old-password', ['n1', 'n2', 'w1', 'w2', 'w3'], { passwordOverlap: '1s' })) {
+    const ownFile = join(directory, 'changing-password');
+    writeFileSync(ownFile, `${PASSWORD}\n`);
+    site.options = { ...site.options, passwordFile: ownFile };
     const [n1, n2] = await site.begin();
     const learner = site.add('n3');
-    const ownFile = join(site.root, 'password');
-    writeFileSync(ownFile, `${PASSWORD}\n`);
-    site.launch(learner, '--learner', '--password-file', ownFile);
+    site.launch(learner, '--learner');
     await site.waitFor('the learner is ready', async () => (await statusOf(learner)).ready);
     await Promise.all([n1.job.stop(), n2.job.stop()]);
     await site.waitFor('a witness leads', async () => (await statusOf(learner)).leader[0] === 'w');

@@ -6,6 +6,7 @@
 
 #include "admin/state/admin.h"
 #include "host/members/admin_forward.h"
+#include "host/members/joins.h"
 
 /* A node's entry, for fl_node_log(). */
 struct world_entry {
@@ -36,6 +37,8 @@ struct fl_node {
     struct fl__admin_request forwarded; /* The last one; its data is gone. */
     const struct fl__poll_hooks *poll_hooks;
     void *poll_context;
+    const struct fl__join_gate *join_gate;
+    void *join_context;
     enum fl__poll_reach poll_reach;
     struct fl_node_status status;
     struct fl_request *first, *last; /* What it was asked and did not answer, oldest first. */

@@ -61,6 +61,13 @@ void fl__node_entry_era(const struct fl_node *node, fl_index index, uint32_t *le
     *restored_us = index >= node->restored_at ? node->restored_us : 0;
 }
 
+int fl__joins_accept(struct fl_node *node, const struct fl__join_gate *gate, void *context)
+{
+    node->join_gate = gate;
+    node->join_context = context;
+    return FL_OK;
+}
+
 void fl__node_set_reading(struct fl_node *node, bool is_reading)
 {
     node->is_reading = is_reading;

@@ -122,13 +122,17 @@ static const char *find_overdue(const struct fl_server *server)
     return NULL;
 }
 
-static bool is_voter(const struct fl_node_status *status)
+/* A learner's short overlap must not end a password. So a learner does that only while no voter with data
+ * runs, and witnesses, which know no users, keep the cluster going. */
+static bool may_end_passwords(const struct fl_node_status *status)
 {
-    for (uint32_t k = 0; k < status->peer_count; k++) {
-        if (status->peers[k].self)
-            return status->peers[k].voter;
+    bool has_data_voter = false;
+    for (const struct fl_node_peer *peer = status->peers; peer < status->peers + status->peer_count; peer++) {
+        if (peer->self && peer->voter)
+            return true;
+        has_data_voter |= peer->up && peer->voter && !peer->member.is_witness;
     }
-    return false;
+    return !has_data_voter;
 }
 
 /* ------------------------------------------------------------------------------------------------ entries */
@@ -139,8 +143,7 @@ static bool find_rule(const struct fl_server *server, const struct fl_node_statu
 {
     if (fl__file_login_find_agreement(server, status, out))
         return true;
-    /* A learner's file and options, such as a short overlap, must not change the cluster. */
-    const char *overdue = is_voter(status) ? find_overdue(server) : NULL;
+    const char *overdue = may_end_passwords(status) ? find_overdue(server) : NULL;
     if (overdue == NULL)
         return false;
     *out = (struct fl__file_rule){.standing = FL__PASSWORD_IS_LEAVING,

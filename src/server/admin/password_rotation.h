@@ -1,7 +1,7 @@
 /* password_rotation.h - keeps the default user's passwords in step with the members' password files.
  *
  * In each round, a ready data node proposes the password that a majority of the voters runs with, unless that
- * is the agreed one. A voter also proposes the end of a leaving password that it has seen on no running data
+ * is the agreed one. It also proposes the end of a leaving password that it has seen on no running data
  * node for the overlap. keyspace/acl/file_passwords.h says what these entries do. */
 #ifndef FL_SERVER_ADMIN_PASSWORD_ROTATION_H
 #define FL_SERVER_ADMIN_PASSWORD_ROTATION_H

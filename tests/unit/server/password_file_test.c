@@ -1,4 +1,5 @@
 /* password_file_test.c - the passwords of the members' files: when they log in, and when they end. */
+#include "host/net/frame.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_file.h"
 #include "keyspace/entry/levels.h"
@@ -178,6 +179,26 @@ TEST(test_a_login_waits_for_the_entry_that_agrees_on_its_password)
     world->node->holds_proposals = false;
     world_wait(world, 200000);
     expect_text(client, OK);
+    world_destroy(world);
+}
+
+static enum fl__join_state judge_joiner(const struct world *world, const char *password)
+{
+    struct fl__hello question = {0};
+    fl_server_hash_password(password, question.login.hash);
+    return world->node->join_gate->judge(world->node->join_context, &question);
+}
+
+TEST(test_a_joining_node_waits_for_the_entry_that_agrees_on_its_password)
+{
+    struct world *world = begin("old");
+    world->node->holds_proposals = true;
+    change_all(world, "new");
+    assert_int_equal(judge_joiner(world, "stray"), FL__JOIN_WRONG_PASSWORD);
+    assert_int_equal(judge_joiner(world, "new"), FL__JOIN_UNCHECKED);
+    world->node->holds_proposals = false;
+    world_wait(world, 200000);
+    assert_int_equal(judge_joiner(world, "new"), FL__JOIN_ADMITTED);
     world_destroy(world);
 }
 
