@@ -299,6 +299,8 @@ VITAL(bool, has_file_password, "file_password", overview->passwords.is_from_file
 /* A client of this node needs a password to log in as the default user; that user has the flag nopass. */
 VITAL(bool, needs_password, "needs_password", overview->passwords.is_needed)
 VITAL(bool, has_nopass, "nopass", overview->passwords.has_nopass)
+/* The cluster has never had a password, so a node without a password file needs no login. */
+VITAL(bool, has_never_had_password, "never_had_password", overview->passwords.has_never_had_one)
 /* One of its passwords is valid because a majority of the voters had it in their files. */
 VITAL(bool, has_agreed_password, "agreed_password", overview->passwords.has_agreed)
 /* How many of its passwords were added by ACL SETUSER, and are in the file of no connected member; and how many

@@ -149,15 +149,16 @@ void fl__talk_close(struct fl__talk *talk);
 
 /* How to ask. */
 struct fl__asker {
-    fl_time_us timeout;       /* Of one question. */
-    fl_time_us deadline;      /* Of the whole command, by fl__now(). 0: there is none. */
-    const char *user;         /* NULL: the default user. */
-    char *password;           /* NULL: none. Owned. */
-    struct fl_tls_keys *keys; /* NULL: in clear. Owned. */
-    const char *group;        /* The id of the group that FAIRLEAD commands address; NULL: none. Borrowed. */
-    bool is_hasty;            /* One node that works is enough: a survey waits little for the others. */
-    bool is_direct;           /* The command needs client connections, so a survey uses no relays. */
-    bool is_onlooker;         /* What the web ports of a local cluster tell everybody is enough. */
+    fl_time_us timeout;        /* Of one question. */
+    fl_time_us deadline;       /* Of the whole command, by fl__now(). 0: there is none. */
+    const char *user;          /* NULL: the default user. */
+    char *password;            /* NULL: none. Owned. */
+    struct fl_tls_keys *keys;  /* NULL: in clear. Owned. */
+    const char *group;         /* The id of the group that FAIRLEAD commands address; NULL: none. Borrowed. */
+    bool is_hasty;             /* One node that works is enough: a survey waits little for the others. */
+    bool is_direct;            /* The command needs client connections, so a survey uses no relays. */
+    bool is_onlooker;          /* What the web ports of a local cluster tell everybody is enough. */
+    bool is_password_optional; /* Nodes that need no password may be asked with this one all the same. */
     /* Updates `password` in place before each login, from this file, which is owned. NULL: it stays. */
     void (*renew_password)(const struct fl__asker *asker);
     char *password_file;
@@ -184,8 +185,11 @@ static inline size_t fl__asker_login(const struct fl__asker *asker, struct fl__w
     const char *text = asker != NULL ? asker->password : NULL;
     if (text != NULL && asker->renew_password != NULL)
         asker->renew_password(asker);
-    return fl__login_words(asker != NULL ? asker->user : NULL,
-                           (struct fl__word){text, text != NULL ? __builtin_strlen(text) : 0}, out);
+    const char *user = asker != NULL ? asker->user : NULL;
+    /* AUTH with only a password fails where none is needed. With a user's name, it succeeds. */
+    if (user == NULL && text != NULL && asker->is_password_optional)
+        user = "default";
+    return fl__login_words(user, (struct fl__word){text, text != NULL ? __builtin_strlen(text) : 0}, out);
 }
 
 /* These wait, until a time; UINT64_MAX: for ever. */

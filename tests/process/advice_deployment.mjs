@@ -128,7 +128,7 @@ async function twoPasswords(site) {
   await site.answer('n1', 'acl', 'setuser', 'default', '<another');
   await site.healthy(4042, 4046);
   writeFileSync(other, 'another\n');
-  await site.finding(4047, /n3 has a password that ACL SETUSER or reset-password has revoked/);
+  await site.finding(4047, /n3 has a password that ACL SETUSER, .* has revoked/);
   writeFileSync(other, readFileSync(site.path('password')));
   await site.healthy(4042, 4046, 4047);
 }

@@ -19,6 +19,7 @@ if (!binary || !values.port) {
   process.exit(2);
 }
 const PASSWORD = 'the password of the test';
+const OTHER_PASSWORD = 'the password of another cluster\n';
 const directory = mkdtempSync(join(tmpdir(), 'fairlead-joins-'));
 const path = (name) => join(directory, name);
 const nodes = ['n1', 'n2', 'w', 'n4'].map((name, k) => ({ name, port: Number(values.port) + 10 * k }));
@@ -126,10 +127,19 @@ async function checksEachRequest() {
   await call(n1, 'ACL', 'SETUSER', 'default', '+@all');
   startNode(n4, { passwordFile: path('other-password') });
   await awaitLog(n4, /was not added to the cluster: the cluster does not accept this node's password/);
-  await stop(n4);
-  startNode(n4, {});
+  writeFileSync(path('other-password'), `${PASSWORD}\n`);
   await awaitMembers('n1 voter, n2 voter, n4 learner, w voter');
   await awaitReady(n4);
+  writeFileSync(path('other-password'), OTHER_PASSWORD);
+}
+
+async function noticesACorrectedFileBeforeItOpens() {
+  await lose(n4);
+  startNode(n4, { members: memberList(nodes), passwordFile: path('other-password') }, '--learner');
+  await awaitLog(n4, /does not accept this node's password/);
+  writeFileSync(path('other-password'), `${PASSWORD}\n`);
+  await awaitReady(n4);
+  writeFileSync(path('other-password'), OTHER_PASSWORD);
 }
 
 async function needsOnlyItsCertificate() {
@@ -149,9 +159,9 @@ async function needsOnlyItsCertificate() {
 
 try {
   writeFileSync(path('password'), `${PASSWORD}\n`, { mode: 0o600 });
-  writeFileSync(path('other-password'), 'the password of another cluster\n', { mode: 0o600 });
+  writeFileSync(path('other-password'), OTHER_PASSWORD, { mode: 0o600 });
   for (const step of [joinsByEitherAddress, needsThePassword, explainsOtherAddresses, replacesOnlyIfToldTo,
-    checksEachRequest, needsOnlyItsCertificate]) {
+    checksEachRequest, noticesACorrectedFileBeforeItOpens, needsOnlyItsCertificate]) {
     await step();
     console.log(`ok ${step.name} (${process.uptime().toFixed(1)} s)`);
   }

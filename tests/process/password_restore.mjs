@@ -97,6 +97,13 @@ async function localCluster(site) {
   await assert.rejects(node.ask('PING'), /ECONNREFUSED/);
   assert.equal((await up(`--dir copy --restore all.backup -- --password-file ${site.fileWith('any')}`)).code, 0);
   await expectOnly('any', 'old');
+
+  // The commands of a local cluster take the password from its options, also when none is needed.
+  await site.must('fairlead cli --dir copy ACL SETUSER default nopass');
+  await site.must('fairlead status --dir copy');
+  await site.must('fairlead down --dir copy');
+  assert.equal((await up('--dir copy')).code, 0);
+  assert.match((await site.run('fairlead doctor --dir copy')).output, /needs no password, despite a password file/);
 }
 
 await runScenarios(restoreWithOtherPasswords, recoveryWithOtherPasswords, forgottenPassword, localCluster);

@@ -333,6 +333,8 @@ const char *fl__startup_unlisted(const struct fl__startup *startup)
 
 void fl__startup_step(struct fl__startup *startup)
 {
+    if (startup->discovery) /* A server's password file may have changed. */
+        fl__discovery_sightings(startup->discovery)->login = startup->settings->login;
     if (startup->phase == FL__STARTUP_DISCOVERING)
         step_discovery(startup);
     else if (startup->phase == FL__STARTUP_JOINING)

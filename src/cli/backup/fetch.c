@@ -52,9 +52,16 @@ static bool say_failed(const struct fl__fetch *fetch)
     const struct fl__nodes *nodes = fetch->nodes;
     fl__say_error(FL__CODE_NODE_REFUSED, "the snapshot of entry %llu cannot be copied from any node",
                   (unsigned long long)fetch->index);
-    for (unsigned k = 0; k < nodes->count; k++)
+    bool is_denied = false;
+    for (unsigned k = 0; k < nodes->count; k++) {
         if (nodes->asks[k].problem.cause != FL__CAUSE_NONE)
             fl__say_fact("now", "%s: %s", nodes->asks[k].address, nodes->asks[k].problem.text);
+        is_denied |= fl__problem_is_denial(&nodes->asks[k].problem);
+    }
+    if (is_denied) {
+        fl__say_fact("do", "log in with a password that the node accepts, or with a certificate");
+        return false;
+    }
     fl__say_fact("do", "try again: each backup takes a new snapshot");
     fl__say_fact("or", "if the nodes have lost their files, use `backup save` with --from-memory");
     return false;

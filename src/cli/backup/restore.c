@@ -191,7 +191,7 @@ static void say_next_steps(const struct restoring *restoring, const struct fl_se
         FL__SHELL_WORD(restoring->start.directory));
     if (fl__settings_text(&restoring->start.serve.settings, "password-file") == NULL)
         printf(
-            "  login  if the old nodes had a --password-file, give the new ones one too, with any password:\n"
+            "  login  if the old nodes had a --password-file, give the new ones one too; any password that is not revoked:\n"
             "         without one, the copy asks for a password, but accepts none of the old files'\n");
     if (contents != NULL)
         fl__eviction_notice_print("  policy ", contents, &restoring->start.serve.settings);

@@ -101,8 +101,14 @@ static void report_differences(const struct fl__reported_values *values, struct 
     if (without != 0)
         fl__finding_say(out, "now", "%s %s no password file, and so no vote on the password", names.text,
                         names.has);
+    const uint32_t open = values->informant->vitals.has_never_had_password ? without & ~values->witnesses : 0;
+    if (open != 0)
+        fl__finding_say(out, "", "the cluster has no password yet, so all data is open without a login on %s",
+                        fl__reported_values_names(values, open).text);
     fl__reported_values_say_unknown(values, out);
-    fl__finding_say(out, "do",
+    if (without != 0)
+        fl__finding_say(out, "do", "restart %s with --password-file", names.text);
+    fl__finding_say(out, without != 0 ? "" : "do",
                     "put the same password into the --password-file of all nodes, including witnesses. "
                     "A node reads a changed file without a restart");
 }
@@ -115,8 +121,9 @@ static void report_revoked_files(const struct fl__reported_values *values, struc
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_REFUSED_PASSWORD,
                     "the password in a password file is not valid");
-    fl__finding_say(out, "now", "%s %s a password that ACL SETUSER or reset-password has revoked", names.text,
-                    names.has);
+    fl__finding_say(out, "now",
+                    "%s %s a password that ACL SETUSER, requirepass or reset-password has revoked",
+                    names.text, names.has);
     fl__finding_say(out, "then", "it stays revoked, even if all files have it");
     fl__finding_say(out, "do",
                     "write a valid password to the file. Or, if the file's password is safe, add it: "

@@ -606,8 +606,10 @@ bool fl__cluster_asker(const struct fl__cluster *cluster, struct fl__asker *aske
     bool good = fl__cluster_read_options(&serve, cluster->serve_count, cluster->serve);
     const char *file = good && !serve.help ? fl__settings_text(&serve.settings, "password-file") : NULL;
     bool is_known = asker->password != NULL;
-    if (file != NULL && !is_known)
+    if (file != NULL && !is_known) {
         good = fl__asker_use_password(asker, fl__read_password(file), file);
+        asker->is_password_optional = true; /* The nodes may have nopass, or run with earlier options. */
+    }
     good = good && (serve.help || read_keys(cluster, &serve.settings, asker));
     if (good && !is_known && asker->user == NULL && asker->keys != NULL &&
         fl_tls_keys_identity(asker->keys)->is_member) {

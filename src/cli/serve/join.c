@@ -12,10 +12,8 @@
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
 #include "cli/common/value.h"
-#include "host/common/options.h"
 #include "host/members/discovery_rules.h"
-
-#include <fairlead/tls.h>
+#include "tls/certificate_files.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -158,7 +156,7 @@ static uint32_t take_contacts(const struct search *search, const struct round *r
     for (uint32_t k = 0; k < round->count; k++) {
         const struct fl__hello *hello = greeting_at(round, k);
         struct fl_node_member contact = round->places[k];
-        if (hello == NULL || !hello->founded || !fl__options_is_name(hello->name) ||
+        if (hello == NULL || !hello->founded || !fl__value_name(hello->name) ||
             strcmp(hello->name, search->node->name) == 0)
             continue;
         memcpy(contact.name, hello->name, sizeof contact.name);
@@ -236,13 +234,14 @@ static void say_silence(const struct round *given)
                      answer->has_connected ? "it accepts the connection, but does not answer as a peer port"
                                            : fl_error_text(answer->result));
     }
-    fl__say_fact("do",
+    if (has_other_port) /* TLS is the likelier cause, because a Redis address usually works too. */
+        fl__say_fact(
+            "do",
+            "use TLS as the members do: --tls-cert, --tls-key and --tls-ca with the cluster's CA, or none "
+            "of these if the members have no certificates");
+    fl__say_fact(has_other_port ? "or" : "do",
                  "write the peer address of a running data node, which is its --peer: --join HOST:PORT");
     fl__say_fact("", "`fairlead member list` shows the peer addresses");
-    if (has_other_port)
-        fl__say_fact("or",
-                     "if that is a peer address: use TLS as the members do, with --tls-cert, --tls-key, "
-                     "--tls-ca and --tls-peers");
 }
 
 static void explain(const struct search *search, const struct fl__settings *settings)

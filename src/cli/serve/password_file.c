@@ -4,6 +4,7 @@
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "cli/common/text_file.h"
+#include "cli/serve/member_list.h"
 #include "cli/serve/serve_log.h"
 #include "client/client.h"
 #include "io/file_fingerprint.h"
@@ -71,6 +72,8 @@ static void on_posted(void *context)
     } else {
         free(file->current);
         file->current = file->next;
+        if (file->list->listed.login.is_shown)
+            fl__startup_show_login(&file->list->listed, file->current);
     }
     file->next = NULL;
     __atomic_store_n(&file->is_posted, false, __ATOMIC_RELEASE);

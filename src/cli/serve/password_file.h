@@ -4,6 +4,7 @@
 
 #include <fairlead/server.h>
 
+struct fl__member_list;
 struct fl__serve_log;
 struct fl__settings;
 
@@ -12,7 +13,8 @@ struct fl__password_file {
     const struct fl__settings *settings;
     struct fl__serve_log *log;
     struct fl_io *io;
-    struct fl_server **server; /* Points to NULL once the server is closed. */
+    struct fl_server **server;    /* Points to NULL once the server is closed. */
+    struct fl__member_list *list; /* A node that waits to join shows the present password. */
 
     uint64_t seen, unreadable; /* Fingerprints of the file: when it was last read, and last reported. */
     uint64_t unfinished;       /* The inode of the file, if its password had no line end then; else 0. */

@@ -521,7 +521,8 @@ static int discover(struct serving *serving, struct fl_error_report *report)
     const struct fl_io_identity *shown = &serving->encryption.member.in_use.facts.identity;
     struct fl__member_list *list = &serving->list;
     list->settings = serving->settings;
-    list->password = serving->options.password;
+    list->password =
+        serving->password_file.current != NULL ? serving->password_file.current : serving->options.password;
     list->listed.cluster_id = shown->is_member ? shown->cluster_id : NULL;
     list->log = &serving->log;
     list->io = serving->io;
@@ -598,12 +599,18 @@ static void report_memory(struct serving *serving, struct fl__serve_log *log)
 static int run(struct serving *serving)
 {
     struct fl_error_report report = {.error = FL_OK};
-    struct fl__password_watch *watch = NULL;
     int code = FL__EXIT_OK;
     report.error = fl_server_listen(&serving->server, serving->io, &serving->options, &report);
     if (report.error != FL_OK)
         return say_open_failed(serving->settings, &report);
     report_memory(serving, &serving->log);
+    serving->password_file = (struct fl__password_file){.settings = serving->settings,
+                                                        .log = &serving->log,
+                                                        .io = serving->io,
+                                                        .server = &serving->server,
+                                                        .list = &serving->list};
+    struct fl__password_watch *watch =
+        fl__password_watch_start(&serving->password_file, &serving->password_reset);
     report.error = load(serving, &report);
     if (report.error == FL_ESTOPPED && serving->list.listed.member_count > 0) {
         fl__serve_log_line(&serving->log, FL_LOG_INFO, "stopping");
@@ -616,11 +623,6 @@ static int run(struct serving *serving)
         if (serving->sequel->is_drained)
             fl_server_drain(serving->server);
         warn_of_other_successor(serving);
-        serving->password_file = (struct fl__password_file){.settings = serving->settings,
-                                                            .log = &serving->log,
-                                                            .io = serving->io,
-                                                            .server = &serving->server};
-        watch = fl__password_watch_start(&serving->password_file, &serving->password_reset);
         watch_status(serving);
         fl__member_list_watch(&serving->list);
         fl__new_addresses_give(fl_server_node(serving->server), serving->settings, serving->name,

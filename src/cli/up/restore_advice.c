@@ -70,7 +70,7 @@ void fl__restore_advice_say_revoked(const struct up *up)
     const struct fl__cluster *cluster = &up->cluster;
     const char *name = cluster->nodes[0].name, *file = up->asker.password_file;
     fl__say_error(FL__CODE_NODE_REFUSED, "the source has revoked the password in --password-file");
-    fl__say_fact("now", "%s keeps running, but the other nodes cannot join it with that password", name);
+    fl__say_fact("now", "%s keeps running, but neither clients nor other nodes can use that password", name);
     fl__say_fact("do", "write another password to the file. Or make this one the only valid password:");
     fl__say_fact("", "%s reset-password --dir %s/%s --password-file %s", up->call->program, cluster->word,
                  name, FL__SHELL_WORD(file != NULL ? file : "FILE"));

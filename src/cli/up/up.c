@@ -490,9 +490,7 @@ static int check_restored_login(struct up *up)
         fl__restore_advice_say_closed(up);
         return FL__EXIT_REFUSED;
     }
-    const bool joins_by_password =
-        first->needs_password && up->cluster.count > 1 && !up->cluster.is_encrypted;
-    if (joins_by_password && strcmp(first->values[0].password, "revoked") == 0) {
+    if (first->needs_password && strcmp(first->values[0].password, "revoked") == 0) {
         fl__restore_advice_say_revoked(up);
         return FL__EXIT_REFUSED;
     }

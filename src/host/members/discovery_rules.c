@@ -252,7 +252,7 @@ const char *fl__admission_explain(enum fl__join_state state, const struct fl__jo
                "restart this node with the same password file as the members";
     if (state == FL__JOIN_WRONG_PASSWORD)
         return "the cluster does not accept this node's password for the user default. If it is the right "
-               "cluster, restart this node with the members' password in its password file";
+               "cluster, put the members' password into this node's password file";
     if (state == FL__JOIN_FORBIDDEN)
         return "the user default may not run FAIRLEAD MEMBER. Allow that, or run `fairlead member add` or "
                "`fairlead member replace` as a user who may";

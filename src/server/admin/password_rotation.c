@@ -36,7 +36,7 @@ struct fl__password_rotation {
 
     bool is_proposed;
     fl_time_us retry_at, retry_us;
-    bool has_told_of_revocation;
+    const char *warning; /* That was logged last, and still applies; in static storage. */
 };
 
 struct fl__password_rotation *fl__password_rotation_create(const char *password)
@@ -180,15 +180,35 @@ static void propose(struct fl_server *server, const struct fl__file_rule *rule)
         on_outcome(server, FL__AUDIT_REFUSED, why);
 }
 
-static void tell_of_revocation(struct fl_server *server)
+/* Why the operator may believe in a password that does not protect this node; NULL: there is no reason. */
+static const char *find_warning(const struct fl_server *server, const struct fl_node_status *status)
 {
     const struct fl__local_values *own = &server->settings.local;
-    const bool is_revoked = own->has_password && !fl__user_admits(server->users->plain, own->password);
-    if (is_revoked && !server->rotation->has_told_of_revocation)
-        fl__server_log(server, FL_LOG_WARN,
-                       "ignores its password file, because of a revocation by ACL SETUSER or reset-password; "
-                       "`fairlead doctor` has the remedy");
-    server->rotation->has_told_of_revocation = is_revoked;
+    const struct fl__user *user = server->users->plain;
+    struct fl__local_values values;
+    if (user->needs_no_password)
+        return own->has_password ? "ignores its password file, and asks for no password, because of nopass"
+                                 : NULL;
+    if (own->has_password)
+        return fl__user_admits(user, own->password)
+                   ? NULL
+                   : "ignores its password file, because that password was revoked";
+    if (!fl__user_is_open(user) ||
+        fl__local_values_find_majority(server, status, FL__LOCAL_PASSWORD, &values))
+        return NULL;
+    for (uint32_t k = 0; k < status->peer_count; k++) {
+        if (fl__local_values_of(server, status->peers[k].member.id, &values) && values.has_password)
+            return "asks for no password, although another member has a password file: most voters need the same one";
+    }
+    return NULL;
+}
+
+static void maybe_warn(struct fl_server *server, const struct fl_node_status *status)
+{
+    const char *warning = find_warning(server, status);
+    if (warning != NULL && warning != server->rotation->warning)
+        fl__server_log(server, FL_LOG_WARN, "%s; `fairlead doctor` has the remedy", warning);
+    server->rotation->warning = warning;
 }
 
 void fl__password_rotation_round(struct fl_server *server)
@@ -200,7 +220,7 @@ void fl__password_rotation_round(struct fl_server *server)
         rotation->looked_at = 0;
         return;
     }
-    tell_of_revocation(server);
+    maybe_warn(server, &status);
     count_overlaps(server, &status);
     if (!find_rule(server, &status, &rule))
         rotation->retry_us = rotation->retry_at = 0;

@@ -97,6 +97,8 @@ void fl__values_status_fill(const struct fl_server *server, struct fl__overview 
     }
     struct fl__password_status *passwords = &out->passwords;
     passwords->is_needed = fl__user_asks_for_password(user, &own);
+    passwords->has_never_had_one =
+        !user->needs_no_password && !fl__user_asks_for_password(user, &(struct fl__own_file){0});
     passwords->has_nopass = user->needs_no_password;
     passwords->has_agreed = fl__user_agreed(user) != NULL;
     passwords->is_from_file =

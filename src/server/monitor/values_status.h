@@ -20,7 +20,7 @@ struct fl__values_status {
 };
 
 struct fl__password_status {
-    bool is_from_file, is_needed, has_nopass, has_agreed;
+    bool is_from_file, is_needed, has_never_had_one, has_nopass, has_agreed;
     uint32_t spare_added_count, spare_leaving_count;
 };
 

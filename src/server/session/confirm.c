@@ -532,6 +532,12 @@ static bool is_stopped_by_successor(const struct fl_server *server)
     return status.succession == FL_SUCCESSION_STOPPED;
 }
 
+static bool has_password_of_file(const struct fl__client *client)
+{
+    const struct fl__proof *proof = &client->login.proof;
+    return proof->has_password && fl__sha256_text_equal(proof->hash, client->server->settings.local.password);
+}
+
 void fl__confirm_complain(struct fl__client *client, const struct fl__command *command,
                           const struct fl__bytes *args, uint32_t arg_count)
 {
@@ -566,11 +572,14 @@ void fl__confirm_complain(struct fl__client *client, const struct fl__command *c
                   server->settings.name,
                   refusal == REFUSAL_LEVEL ? "level the cluster has" : "users there are");
     else
-        fl__error(&client->out, FL__CODE_UNCONFIRMED,
-                  "%s cannot confirm with a majority which %s%s%s%s; not done, ask another node",
-                  server->settings.name,
-                  refusal == REFUSAL_LEVEL ? "level the cluster has" : "users there are", verdicts[refusal],
-                  cause[0] != '\0' ? ": " : "", cause);
+        fl__error(
+            &client->out, FL__CODE_UNCONFIRMED,
+            "%s cannot confirm with a majority which %s%s%s%s; not done, ask another node%s",
+            server->settings.name, refusal == REFUSAL_LEVEL ? "level the cluster has" : "users there are",
+            verdicts[refusal], cause[0] != '\0' ? ": " : "", cause,
+            refusal == REFUSAL_PASSWORD && has_password_of_file(client)
+                ? ". If this node has missed a change of the password, use the former one, or a certificate"
+                : "");
     if (is_login(command) && find_credentials(&call, &name, &password))
         fl__denials_add_login(client, name, command->name);
     /* Commands behind a failed AUTH, SELECT or MULTI must not run as another user, in another database or

@@ -99,8 +99,13 @@ TEST(test_missing_and_revoked_files_are_named)
 {
     ASSERT_FOUND(make_files("A-A"), 4042);
     assert_says("n2 has no password file");
+    assert_says("restart n2 with --password-file");
+    struct fl__exam *open = make_files("I--");
+    informant_of(open)->has_never_had_password = true;
+    ASSERT_FOUND(open, 4042);
+    assert_says("all data is open without a login on n2 and n3");
     ASSERT_FOUND(make_files("AAr"), 4047);
-    assert_says("n3 has a password that ACL SETUSER or reset-password has revoked");
+    assert_says("n3 has a password that ACL SETUSER, requirepass or reset-password has revoked");
     struct fl__exam *exam = make_files("---");
     informant_of(exam)->has_agreed_password = true;
     ASSERT_FOUND(exam, 4046);

@@ -503,6 +503,7 @@ TEST(test_without_a_quorum_the_nodes_own_file_admits_only_public_commands)
         assert_true(strstr(reply, "-CLUSTERDOWN") != NULL || (reply[0] == '\0' && !client_is_open(client)));
         expect_nothing_done(world, reply);
     }
+    expect_part(log_in_provisionally(world, "AUTH new\r\n"), "FAIRLEAD LOG", "use the former one");
     world_destroy(world);
 }
 
