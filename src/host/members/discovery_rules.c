@@ -126,7 +126,7 @@ void fl__sightings_answer(struct fl__sightings *sightings, uint32_t place, const
 {
     sightings->answers[place] = *answer;
     if (answer->has_shown_login && answer->result == FL_OK)
-        sightings->admissions[place] = (struct fl__admission){
+        sightings->admissions[place] = (struct fl__login_answer){
             .is_known = true, .boot = answer->hello.boot, .state = answer->hello.join.state, .at = now};
     const enum kind kind = kind_of(sightings, place);
     if ((kind == KIND_MEMBER || kind == KIND_JOINER || kind == KIND_NAMESAKE) &&
@@ -182,7 +182,7 @@ static bool can_judge(const struct fl__sightings *sightings, const struct fl__he
 /* What the present process at this place says to the login. FL__JOIN_PENDING: it has not been asked yet. */
 static enum fl__join_state admission_of(const struct fl__sightings *sightings, uint32_t place)
 {
-    const struct fl__admission *admission = &sightings->admissions[place];
+    const struct fl__login_answer *admission = &sightings->admissions[place];
     const struct fl__hello *member = &sightings->answers[place].hello;
     if (!can_judge(sightings, member))
         return member->protocol_max < FL__PROTOCOL_LOGINS ? FL__JOIN_IGNORED : FL__JOIN_UNCHECKED;

@@ -20,7 +20,7 @@ struct fl__sighting {
 };
 
 /* What a member has said to this node's login. */
-struct fl__admission {
+struct fl__login_answer {
     bool is_known;
     uint64_t boot; /* Of the member's process. */
     enum fl__join_state state;
@@ -43,7 +43,7 @@ struct fl__sightings {
     bool is_open; /* The node only looks for contacts. Its login goes with its requests to join. */
 
     struct fl__sighting answers[FL_MEMBERS_MAX]; /* In the order of `members`. */
-    struct fl__admission admissions[FL_MEMBERS_MAX];
+    struct fl__login_answer admissions[FL_MEMBERS_MAX];
     bool are_all_empty;
     fl_time_us empty_since;
     char informant[FL_NAME_MAX]; /* A node that has shown that the cluster exists; empty: none has. */

@@ -51,7 +51,7 @@ static const struct dismissal dismissals[] = {
 
 static const char *const forbidden_calls[] = {
     "CONFIG SET requirepass stolen",
-    "CONFIG SET maxmemory " ODD_LIMIT_TEXT,
+    ("CONFIG SET maxmemory " ODD_LIMIT_TEXT),
     "CONFIG SET reads stale",
     "CONFIG SET notify-keyspace-events KEA",
     "CONFIG RESETSTAT",

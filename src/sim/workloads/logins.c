@@ -414,7 +414,7 @@ static uint32_t choose_secret(struct fl__logins *logins, uint32_t node)
     if (secret != FL__NO_VOTE && fl__chance_is(chance, 300))
         return secret;
     for (uint32_t k = 0; k < 4; k++) {
-        secret = (uint32_t)fl__chance_below(chance, FL__SIM_SECRETS);
+        secret = (uint32_t)fl__chance_below(chance, (uint64_t)FL__SIM_SECRETS);
         if (logins->model.secrets[secret].standing != FL__PASSWORD_IS_UNKNOWN)
             break;
     }
