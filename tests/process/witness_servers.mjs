@@ -263,7 +263,6 @@ const cases = {
       site.launch(node, ...more);
     };
     const atN1 = ['--node', `127.0.0.1:${n1.port}`, '--tls-ca', join(tls, 'ca.crt'), '--password-file', passwordFile];
-    const awaitLog = (node, pattern) => site.waitFor(String(pattern), () => pattern.test(site.log(node)));
     for (const node of [n1, n2]) launch(node, '--tls-clients', 'required');
     launch(w, '--config', config);
     await site.waitFor('all are healthy', async () => (await program.command('status', ...atN1)).code === 0);
@@ -272,8 +271,9 @@ const cases = {
 
     await w.job.stop('SIGTERM');
     renameSync(w.dir, saved);
+    const earlierSize = site.log(w).length; // Its first process may have waited for n1 too.
     launch(w, '--config', config, '--tls-peers', 'off');
-    await awaitLog(w, /waits for n1 at /);
+    await site.waitFor('w waits for n1', () => /waits for n1 at /.test(site.log(w).slice(earlierSize)));
     assert.match(await (await web(w, '/readyz?verbose')).text(), /leader: none is known; check that the data nodes/);
     for (const verb of ['status', 'doctor'])
       assert.match((await program.command(verb, ...atN1)).stdout, /or waits to join: see its log, or \/readyz/);
