@@ -525,7 +525,7 @@ TEST(test_a_state_of_an_older_version_has_no_results)
     const struct fl__peer_state sent = {
         .obstacle = FL_OBSTACLE_CLIENT_PORT,
         .client_probes = {.is_enabled = true, .roster_hash = 77, .reached = 0x8001, .unreached = 6}};
-    const size_t probes_size = 13, later_size = 5; /* The apply window follows the results. */
+    const size_t probes_size = 13, later_size = 6; /* The apply window and the local values follow. */
     struct fl__buffer buffer = {0};
     struct fl__frame frame;
     struct fl__peer_state got;
