@@ -1,5 +1,7 @@
 /* sim_rules_test.c - no rule of the simulator is idle, and its counts say what a run has judged. */
 #include "sim/common/rules.h"
+#include "sim/durable_machine.h"
+#include "sim/nodes/listed_cluster.h"
 #include "sim/seed.h"
 #include "support/test.h"
 #include "support/witness_seeds.h"
@@ -21,14 +23,24 @@ static const char *find_idle(const struct idle_rules *idle)
     return NULL;
 }
 
-static bool are_only_witness_rules_idle(const struct idle_rules *idle)
+/* Whether this run of whole nodes is of the kind that has cases for a rare rule. */
+static bool may_judge(const struct fl_sim_options *options, uint32_t rule)
 {
-    for (uint32_t rule = 0; rule < FL__RULE_COUNT; rule++) {
-        const bool is_of_witnesses = rule >= FL__RULE_W2 && rule <= FL__RULE_W6;
-        if (!is_of_witnesses && (idle->in_cores[rule] || idle->in_nodes[rule]))
-            return false;
-    }
-    return true;
+    if (rule >= FL__RULE_W2 && rule <= FL__RULE_W6)
+        return seed_may_have_witnesses(options->seed);
+    if (rule >= FL__RULE_M1 && rule <= FL__RULE_M8)
+        return options->seed % FL__DURABLE_MACHINE_EVERY != 0 && fl__listed_cluster_is_drawn(options->seed);
+    if (rule == FL__RULE_INNOCENT)
+        return fl__seed_has_replicas(options);
+    return !options->lasting_faults || fl__seed_has_groups(options);
+}
+
+static bool may_judge_idle_rule(const struct fl_sim_options *options, const struct idle_rules *idle)
+{
+    for (uint32_t rule = 0; rule < FL__RULE_COUNT && fl__seed_is_whole(options); rule++)
+        if (idle->in_nodes[rule] && may_judge(options, rule))
+            return true;
+    return false;
 }
 
 static void run_and_note(const struct fl_sim_options *options, struct idle_rules *idle)
@@ -48,9 +60,7 @@ static void run_and_note(const struct fl_sim_options *options, struct idle_rules
     }
 }
 
-/* After the mixed seeds, only those run for which `may_be_rare` holds, and in the end only those with
- * witnesses. */
-static void expect_no_idle_rule(bool is_lasting, bool (*may_be_rare)(const struct fl_sim_options *options))
+static void expect_no_idle_rule(bool is_lasting)
 {
     struct idle_rules idle = {0};
     struct fl_sim_options options;
@@ -61,12 +71,9 @@ static void expect_no_idle_rule(bool is_lasting, bool (*may_be_rare)(const struc
         idle.in_cores[rule] = row->judges_cores && row->is_lasting == is_lasting;
         idle.in_nodes[rule] = row->judges_nodes && row->is_lasting == is_lasting;
     }
-    for (; options.seed <= SEEDS_MAX && find_idle(&idle); options.seed++) {
-        const bool may_help = are_only_witness_rules_idle(&idle) ? seed_may_have_witnesses(options.seed)
-                                                                 : may_be_rare(&options);
-        if (options.seed <= MIXED_SEEDS || (fl__seed_is_whole(&options) && may_help))
+    for (; options.seed <= SEEDS_MAX && find_idle(&idle); options.seed++)
+        if (options.seed <= MIXED_SEEDS || may_judge_idle_rule(&options, &idle))
             run_and_note(&options, &idle);
-    }
     if (find_idle(&idle))
         fail_msg("the rule %s has judged no run; steer the runs into its situation", find_idle(&idle));
     print_message("all rules have judged a run by seed %llu\n", (unsigned long long)options.seed - 1);
@@ -74,12 +81,12 @@ static void expect_no_idle_rule(bool is_lasting, bool (*may_be_rare)(const struc
 
 TEST(test_no_rule_is_idle)
 {
-    expect_no_idle_rule(false, fl__seed_is_whole);
+    expect_no_idle_rule(false);
 }
 
 TEST(test_no_rule_for_lasting_faults_is_idle)
 {
-    expect_no_idle_rule(true, fl__seed_has_groups);
+    expect_no_idle_rule(true);
 }
 
 /* Without faults, nothing is deleted or damaged. */
