@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import Redis from 'ioredis';
 
 import { memberList, serveWords, tlsFiles } from './cluster.mjs';
+import { findingCodes } from './findings.mjs';
 import { start } from './start.mjs';
 import { DESPITE_ERRORS, until } from './until.mjs';
 
@@ -92,7 +93,11 @@ async function startCluster() {
 // ---------------------------------------------------------------------------------------------------------- the cases
 
 async function probesLeaveNoTrace() {
-  await awaitOutput(['doctor'], 0, /Nothing is wrong/);
+  await until('doctor finds only that all nodes run on one machine', () => {
+    const { text } = run('doctor', '-o', 'json');
+    assert.deepEqual(findingCodes(text), ['FL4015'], text);
+    return true;
+  }, DESPITE_ERRORS);
   const traces = () => Promise.all(nodes.map(async ({ client, job }) => ({
     counters: (await client.info()).match(/^(total_connections_received|rejected_connections|connected_clients):\d+/gm),
     clients: (await client.client('list')).match(/^id=\d+/gm),

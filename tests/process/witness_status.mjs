@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { memberList, serveWords } from './cluster.mjs';
+import { findingCodes } from './findings.mjs';
 import { start, stopAll } from './start.mjs';
 import { until } from './until.mjs';
 
@@ -44,7 +45,7 @@ async function awaitOutput(verb, pattern) {
 
 const get = (node, path, options) => fetch(`http://127.0.0.1:${node.port + 2}${path}`, options);
 const metricsOf = async (node) => (await get(node, '/metrics')).text();
-const findingsOf = async () => JSON.parse(await run('doctor', '-o', 'json')).findings.map(({ code }) => code);
+const findingsOf = async () => findingCodes(await run('doctor', '-o', 'json'));
 
 // The witness in the first view that the page of db1 gets.
 async function witnessOnPage() {
