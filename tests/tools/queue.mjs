@@ -99,7 +99,7 @@ async function checkList() {
   const startNamesake = () =>
     start(program, [path('namesake'), '2', ADDRESSES[0], ADDRESSES[2]], { stdin: 'pipe' });
   await finish(nodes[3]);
-  await says(startNamesake(), /its address belongs to a member of another name/);
+  await says(startNamesake(), /it is named n2, but its address belongs to the member n3/);
   await stopAll();
   for (const name of ['n1', 'n2', 'n3']) rmSync(path(name), { recursive: true });
   const alone = start(program, [path('n1'), '1', ADDRESSES[0]], { stdin: 'pipe' });
