@@ -3,13 +3,13 @@
 #include "host/observe.h"
 #include "support/test.h"
 
-#include <stdlib.h>
+#include <string.h>
 
-/* The members have the ids from 1 on. */
+/* The members have the ids from 1 on. The node is valid until the next call. */
 static struct fl_node *create(const enum fl_member_kind *kinds, uint32_t count)
 {
-    struct fl_node *node = calloc(1, sizeof *node);
-    assert_non_null(node);
+    static struct fl_node storage;
+    struct fl_node *node = memset(&storage, 0, sizeof storage);
     node->roster.count = count;
     for (uint32_t k = 0; k < count; k++) {
         node->roster.kinds[k] = kinds[k];
@@ -25,7 +25,6 @@ TEST(test_learners_and_strangers_are_not_counted)
     assert_true(fl__node_is_majority(node, (const fl_id[]){1, 3}, 2));
     assert_false(fl__node_is_majority(node, (const fl_id[]){1, 4, 5}, 3));
     assert_false(fl__node_is_majority(node, (const fl_id[]){1, 8, 9}, 3));
-    free(node);
 }
 
 TEST(test_changing_voters_need_a_majority_of_both_sets)
@@ -35,5 +34,4 @@ TEST(test_changing_voters_need_a_majority_of_both_sets)
     assert_false(fl__node_is_majority(node, (const fl_id[]){1, 3}, 2));
     assert_false(fl__node_is_majority(node, (const fl_id[]){1, 4}, 2));
     assert_true(fl__node_is_majority(node, (const fl_id[]){1, 3, 4}, 3));
-    free(node);
 }
