@@ -166,7 +166,7 @@ fl_process_test(undo_manual.mjs ${fairlead})
 fl_process_test(stored_logs.sh ${fairlead} OWN_PORTS)
 foreach(script cli_test rolling long_entry script_reservation memory_room members member_list passwords workers backup_replace
         backup_pipe rewrite machine jobs import import_sources import_breaks import_files import_check applications
-        stream_applications alerts proxies explicit_defaults zones leases backup_incidents full_queues route port_forward
+        stream_applications proxies explicit_defaults zones leases backup_incidents full_queues route port_forward
         deployed)
     fl_process_test(${script}.mjs ${fairlead})
 endforeach()
@@ -243,7 +243,9 @@ fl_process_test(endurance.mjs ${fairlead} OWN_PORTS LARGE_LOGS WITH COUNTS)
 fl_process_test(endurance.mjs ${fairlead} OWN_PORTS LARGE_LOGS LIBUV WITH COUNTS)
 fl_process_test(soak.mjs ${fairlead} --minutes 0 OWN_PORTS) # The release check runs it for an hour.
 fl_process_test(../helm/render.py ${fairlead} OWN_PORTS)
-fl_process_test(../helm/api.py OWN_PORTS)
+# Kubernetes' API server and Prometheus' test runner each take minutes of processor time.
+fl_process_test(../helm/api.py OWN_PORTS WITH DEFERRED)
+fl_process_test(alerts.mjs ${fairlead} WITH DEFERRED)
 fl_process_test(transcript_test.mjs OWN_PORTS)
 fl_test(process/linearizable_test LABELS process COMMAND ${node_test} tests/process/linearizable_test.mjs)
 fl_test(process/until_test LABELS process COMMAND ${node_test} tests/process/until_test.mjs)
