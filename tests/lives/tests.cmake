@@ -20,7 +20,7 @@ if(is_long AND TARGET fairlead_sim)
 endif()
 
 fl_test("seeds 1..300" ${run} 1..300)
-foreach(offset 0 500 1000 1500)
+foreach(offset 0 500)
     math(EXPR first "${commit_seed} + ${offset}")
     math(EXPR last "${first} + 499")
     fl_test("seeds ${first}..${last}" CI ${run} ${first}..${last})

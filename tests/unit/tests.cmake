@@ -23,6 +23,8 @@ set(simulating_tests core_repair node node_change node_clocks node_compare node_
 # These are slow with the address sanitizer, so CI runs them only without it. Other tests and the fuzzers run their modules with it.
 set(asan_deferred_tests cli_tls function_restore group_disk group_link group_members groups scan script snapshot_write tls_handshakes
     tls_peers wal_damage wal_end wal_reuse wal_space work)
+# This one searches for minutes, and checks only the simulator. `make seeds` also reports idle rules.
+set(deferred_tests sim_rules)
 # These start the program.
 set(program_tests cli_accept cli_cluster cli_peer_join cli_tls different_states)
 set(sqlite_tests queue_example sqlite_example)
@@ -30,7 +32,8 @@ set(sqlite_tests queue_example sqlite_example)
 pkg_check_modules(cmocka QUIET IMPORTED_TARGET cmocka)
 file(GLOB support_sources CONFIGURE_DEPENDS tests/support/*.c)
 file(GLOB test_sources CONFIGURE_DEPENDS tests/unit/*/*_test.c)
-foreach(name IN LISTS slow_tests long_tests waiting_tests threaded_tests simulating_tests asan_deferred_tests program_tests sqlite_tests)
+foreach(name IN LISTS slow_tests long_tests waiting_tests threaded_tests simulating_tests asan_deferred_tests deferred_tests
+        program_tests sqlite_tests)
     if(NOT test_sources MATCHES "/${name}_test\\.c")
         message(FATAL_ERROR "tests/unit/tests.cmake names ${name}, but there is no ${name}_test.c")
     endif()
@@ -126,6 +129,8 @@ foreach(source ${test_sources})
     elseif(variant STREQUAL asan AND name IN_LIST asan_deferred_tests)
         list(APPEND options DEFERRED)
         set(group deferred)
+    elseif(name IN_LIST deferred_tests)
+        list(APPEND options DEFERRED)
     endif()
 
     if(NOT cmocka_FOUND)

@@ -10,8 +10,11 @@ function(fl_browser_test name)
             COMMAND sh tests/web/run.sh tests/web/${script}.mjs $<TARGET_FILE:fairlead>)
 endfunction()
 
-foreach(name looks playground practice scenarios stories own_logs)
+foreach(name practice scenarios own_logs)
     fl_browser_test(${name} SLOW COST 45) # They start when most tests with real processes have ended.
+endforeach()
+foreach(name looks playground stories)
+    fl_browser_test(${name} DEFERRED COST 45)
 endforeach()
 if(NOT is_long)
     foreach(name looks scenarios)

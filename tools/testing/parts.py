@@ -17,7 +17,7 @@ PARTS = {
     "lint": Part("the checks of `make check` that need no build"),
     "unit": Part("the unit tests"),
     "build": Part("the checks of `make check` that read a build, two mutants, the examples and the tools"),
-    "seeds": Part("2,800 runs of the simulator, of which the commit's hash chooses 2,500"),
+    "seeds": Part("1,800 runs of the simulator, of which the commit's hash chooses 1,500"),
     "proof": Part("the proofs, and the check of the core against the model"),
     "cluster": Part("real processes under faults, and their operation"),
     "clients": Part("Redis' clients and data, Python and the web page"),
