@@ -180,7 +180,7 @@ if(TARGET fl_sim AND NOT (TARGET fl_keyspace AND TARGET fl_server)) # Then the s
     set_property(TARGET fl_sim PROPERTY SOURCES ${sources} src/sim/workloads/machine.c)
     target_compile_definitions(fl_sim PRIVATE FL_SIM_WITHOUT_SERVER)
 endif()
-fl_floor(cli LINK PkgConfig::cjson PkgConfig::inih PkgConfig::zstd)
+fl_floor(cli LINK PkgConfig::cjson PkgConfig::inih PkgConfig::zstd fl_unistring)
 if(TARGET fl_cli AND FL_LIBEDIT AND libedit_FOUND)
     target_compile_definitions(fl_cli PRIVATE FL_HAVE_LIBEDIT)
     target_link_libraries(fl_cli PUBLIC PkgConfig::libedit)

@@ -93,7 +93,7 @@ with fairlead.Replica(Echo, "echo", "n1", "n1=127.0.0.1:7704", tls=tls, admin="1
 
 check_files() {
     cd "$root"/user/venv/lib/python3.??/site-packages
-    for file in LICENSE NOTICE program/README program/LGPL-2.1 program/libmicrohttpd; do
+    for file in LICENSE NOTICE program/README program/LGPL-2.1 program/LGPL-3 program/libmicrohttpd; do
         [ -s "$(echo fairlead-*.dist-info)/licenses/$file" ] || fail "the license file $file is not in the wheel"
     done
     grep -q 'its io_uring is used' fairlead/_native.abi3.so || fail "the package lacks the engine on io_uring"

@@ -28,7 +28,7 @@ if [ $# = 1 ]; then
     chmod 755 "$scratch"
     quietly sh tests/package/sources.sh "$root/build/archives"
     quietly micromamba create -y -p "$scratch/conda" --override-channels -c conda-forge gcc cmake ninja pkg-config libuv xxhash \
-        openssl libmicrohttpd zstd
+        openssl libmicrohttpd libunistring zstd
     mkdir "$scratch/source" "$scratch/home"
     git ls-files -z | xargs -0 cp -P --parents -t "$scratch/source"
     chown nobody "$scratch/home"
@@ -54,7 +54,8 @@ for _ in range(300):
     time.sleep(0.1)'
 
 as_user cmake -G Ninja -S "$scratch/source" -B tree -DFL_SOURCES=http://127.0.0.1:7000 -DCMAKE_BUILD_TYPE=None \
-    -DCMAKE_C_FLAGS="${CFLAGS:--O1}" -DFL_WASM_CLANG=OFF -DCMAKE_INSTALL_PREFIX="$home/prefix" -DCMAKE_INSTALL_LIBDIR=lib
+    -DCMAKE_C_FLAGS="${CFLAGS:--O1}" -DFL_WASM_CLANG=OFF -DCMAKE_PREFIX_PATH="$conda" \
+    -DCMAKE_INSTALL_PREFIX="$home/prefix" -DCMAKE_INSTALL_LIBDIR=lib
 as_user cmake tree
 quietly test "$(grep -c 'GET .*tar.gz.* 200' "$scratch/requests")" = 4
 echo "ok: each of four sources is downloaded once, for $("$conda/bin/gcc" --version | head -n 1)"
