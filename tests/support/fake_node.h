@@ -41,6 +41,8 @@ struct fl_node {
     void *join_context;
     enum fl__poll_reach poll_reach;
     struct fl_node_status status;
+    uint32_t old_level; /* Not 0: entries have this level, as those of an old log. Otherwise the status'. */
+    bool requires_snapshots;         /* See fl__level_require_snapshots(). */
     struct fl_request *first, *last; /* What it was asked and did not answer, oldest first. */
     uint32_t waiting;
     bool is_probed;                                 /* Other voters probe its Redis port. */

@@ -5,6 +5,7 @@
 #include "host/members/poll.h"
 #include "host/members/rivals.h"
 #include "host/members/unlisted.h"
+#include "host/node/level.h"
 #include "host/observe.h"
 
 static void node_create_admin(struct fl_node *node, struct fl_io *io, const struct fl_node_options *options)
@@ -55,9 +56,19 @@ bool fl__node_is_majority(const struct fl_node *node, const fl_id *members, uint
     return counted > voters / 2;
 }
 
+void fl__level_require_snapshots(struct fl_node *node)
+{
+    node->requires_snapshots = true;
+}
+
+uint32_t fl__level_floor(const struct fl_node *node)
+{
+    return node->world->floor != 0 ? node->world->floor : FL__LEVEL_FLOOR;
+}
+
 void fl__node_entry_era(const struct fl_node *node, fl_index index, uint32_t *level, uint64_t *restored_us)
 {
-    *level = node->status.level;
+    *level = node_entry_level(node);
     *restored_us = index >= node->restored_at ? node->restored_us : 0;
 }
 

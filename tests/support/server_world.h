@@ -12,6 +12,7 @@
 
 #include <fairlead/server.h>
 
+#include "host/common/limits.h"
 #include "host/look.h"
 #include "support/fake_node.h"
 
@@ -78,6 +79,7 @@ struct world {
     struct fl_node *node; /* NULL while there is none. */
     int open_result;      /* Not FL_OK: what fl_node_open() returns. */
     void (*during_open)(struct world *world, const struct fl_machine *machine); /* NULL: it takes no time. */
+    uint32_t floor; /* The level at which the node begins; 0: FL__LEVEL_FLOOR. */
     uint32_t keep_alive_s;
     bool server_closed;
     uint32_t transfers; /* Calls of fl_node_transfer(), its node's last ones too. */
@@ -410,6 +412,11 @@ static inline struct world_entry *node_append(struct fl_node *node)
     return &node->log[node->log_count++];
 }
 
+static inline uint32_t node_entry_level(const struct fl_node *node)
+{
+    return node->old_level != 0 ? node->old_level : node->status.level;
+}
+
 /* Commits and applies an entry, for the request that asked for it or for nobody. */
 static inline void node_apply_data(struct fl_node *node, const void *data, size_t size,
                                    struct fl_request *request)
@@ -428,7 +435,7 @@ static inline void node_apply_data(struct fl_node *node, const void *data, size_
         .seed = node->log_count * 77,
         .data = data != NULL ? entry->data : NULL,
         .size = size,
-        .level = node->status.level,
+        .level = node_entry_level(node),
         .restored_us = node->restored_us,
     };
     node->in_callback = true;
@@ -500,6 +507,7 @@ int fl_node_open(struct fl_node **out, struct fl_io *io, const struct fl_node_op
     node->clock_us = WORLD_WALL_US;
     snprintf(node->status.name, sizeof node->status.name, "%s", options->name);
     node->status.term = 3;
+    node->status.level = fl__level_floor(node);
     node->status.role = FL_LEADER;
     node->status.has_leader = node->status.founded = node->status.ready = true;
     node->status.id = node->status.leader = 0xabc1;
@@ -685,15 +693,22 @@ static inline void world_options(struct fl_server_options *options)
     options->process_id = 4711;
 }
 
-static inline struct world *world_create_with(const struct fl_server_options *options)
+/* No command is above the real floor. With a lower floor, some stand for those of a later release. */
+static inline struct world *world_create_with_floor(const struct fl_server_options *options, uint32_t floor)
 {
     struct fl_error_report report;
     struct world *world = calloc(1, sizeof *world);
     world->io.vtable = &world_vtable;
     world->now = WORLD_START_US;
+    world->floor = floor;
     assert_int_equal(fl_server_open(&world->server, &world->io, options, &report), FL_OK);
     world_run(world);
     return world;
+}
+
+static inline struct world *world_create_with(const struct fl_server_options *options)
+{
+    return world_create_with_floor(options, FL__LEVEL_FLOOR);
 }
 
 static inline struct world *world_create(void)

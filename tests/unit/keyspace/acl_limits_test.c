@@ -46,7 +46,7 @@ static const char *selector_of(const char *prefix, int count, int period)
     return text;
 }
 
-/* What the node that is asked says to a rule: "" if it takes it, "absent" if only Redis has its command. */
+/* What the node that is asked says to a rule: "" if it takes it. */
 static const char *judge(const char *rule)
 {
     static char answer[512];
@@ -55,8 +55,8 @@ static const char *judge(const char *rule)
     struct fl__text_list rules;
     struct fl__reply error;
     fl__reply_init(&error, 2, 1 << 16);
-    if (fl__acl_prepare(&fl__commands, args, 4, &rules, &error))
-        fl__reply_raw(&error, fl__bytes_of(fl__acl_names_absent(&fl__commands, &rules) ? "absent" : ""));
+    const bool is_taken = fl__acl_prepare(&fl__commands, args, 4, &rules, &error);
+    assert_int_equal(is_taken, error.size == 0);
     (void)snprintf(answer, sizeof answer, "%.*s", (int)error.size, error.size > 0 ? error.data : "");
     fl__text_list_release(&rules);
     fl__reply_release(&error);
@@ -73,7 +73,7 @@ static void test_rules_may_name_commands_that_only_redis_has(void **state)
                                         "+function|nothing", "+xinfo|stream|a", "+debug|"};
     (void)state;
     for (size_t k = 0; k < sizeof absent / sizeof *absent; k++)
-        assert_string_equal(judge(absent[k]), "absent");
+        assert_string_equal(judge(absent[k]), "");
     for (size_t k = 0; k < sizeof wrong / sizeof *wrong; k++)
         expect_part(judge(wrong[k]), "Error in ACL SETUSER modifier");
     assert_string_equal(judge("+get|debug"), "");

@@ -203,10 +203,9 @@ TEST(test_backups_are_recorded_only_from_their_level_on_and_outside_transactions
 
 /* --------------------------------------------------------------------------------------------- the server */
 
-static struct world *begin(uint32_t level)
+static struct world *begin(void)
 {
     struct world *world = world_create();
-    world->node->status.level = level;
     world_wait(world, 200000);
     return world;
 }
@@ -215,7 +214,7 @@ static struct world *begin(uint32_t level)
 
 TEST(test_config_set_proposes_an_entry_and_config_get_shows_the_result)
 {
-    struct world *world = begin(FL__SETTINGS_LEVEL);
+    struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "CONFIG GET script-t*", SHOWN(4, 2000));
     const uint64_t proposed = world->node->proposed;
@@ -234,11 +233,9 @@ TEST(test_config_set_proposes_an_entry_and_config_get_shows_the_result)
 
 TEST(test_a_refused_config_set_proposes_nothing)
 {
-    struct world *world = begin(FL__SETTINGS_LEVEL - 1);
+    struct world *world = begin();
     struct fl_io_stream *client = client_connect(world);
     const uint64_t proposed = world->node->proposed;
-    expect_part(client, "CONFIG SET " LIMIT " 5", "fairlead upgrade finish");
-    world->node->status.level = FL__SETTINGS_LEVEL;
     expect_part(client, "CONFIG SET " LIMIT " 0", "between 1 and 600000 inclusive");
     expect_part(client, "CONFIG SET " LIMIT " 5s", "couldn't be parsed into an integer");
     expect_part(client, "CONFIG SET " LIMIT " 5 " LIMIT " 6", "duplicate parameter");
@@ -252,7 +249,7 @@ TEST(test_a_refused_config_set_proposes_nothing)
 
 TEST(test_the_right_to_set_is_checked_where_the_entry_stands)
 {
-    struct world *world = begin(FL__SETTINGS_LEVEL);
+    struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world), *ann = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw +config|set", OK);
     expect(ann, "AUTH ann pw", OK);

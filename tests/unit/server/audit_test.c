@@ -2,7 +2,6 @@
  * of a password without a login. The node is the test's own: see support/server_world.h. */
 #include "base/number.h"
 #include "base/sha256.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/cluster_settings.h"
 #include "support/server_world.h"
 #include "support/test.h"
@@ -36,7 +35,6 @@ static struct world *begin(void)
     options.node.log = note_line;
     options.password_reset = &reset;
     struct world *world = world_create_with(&options);
-    world->node->status.level = FL__SETTINGS_LEVEL;
     world_wait(world, 200000);
     lines[0] = '\0';
     return world;
@@ -93,17 +91,21 @@ TEST(test_each_change_in_a_transaction_has_its_own_outcome)
     world_destroy(world);
 }
 
+#define NO_FEED                                                                                              \
+    "EXECABORT Transaction discarded because of: no such change feed in this database; see FEED LIST; "      \
+    "nothing was changed"
+
 TEST(test_feeds_that_are_created_and_dropped_are_logged)
 {
     struct world *world = begin();
-    world->node->status.level = FL__FEEDS_LEVEL;
     world_wait(world, 200000);
     struct fl_io_stream *client = client_connect(world);
     say(client, "SET a 1\r\nFEED CREATE f PREFIX a\r\nFEED LIST\r\nONCE t FEED DROP f");
     expect_lines(LINE("done", "FEED CREATE f PREFIX a") LINE("done", "FEED DROP f"));
     say(client, "MULTI\r\nFEED DROP f\r\nSET a 2\r\nFEED CREATE g PREFIX b\r\nEXEC");
-    expect_lines(REFUSAL("FEED DROP f", "ERR no such change feed in this database; see FEED LIST")
-                     LINE("done", "FEED CREATE g PREFIX b"));
+    expect_lines(REFUSAL("FEED DROP f", NO_FEED) REFUSAL("FEED CREATE g PREFIX b", NO_FEED));
+    say(client, "MULTI\r\nFEED CREATE g PREFIX b\r\nSET a 2\r\nFEED DROP g\r\nEXEC");
+    expect_lines(LINE("done", "FEED CREATE g PREFIX b") LINE("done", "FEED DROP g"));
     world_destroy(world);
 }
 

@@ -66,7 +66,6 @@ TEST(test_an_unready_node_closes_all_kinds_of_clients_but_operators)
     for (size_t k = 0; k < 2 * (sizeof kinds / sizeof *kinds); k++) {
         const bool is_stale = k % 2;
         struct world *world = create_world();
-        world->node->status.level = UINT32_MAX;
         let_lead(world, 2);
         if (is_stale)
             expect_part(client_connect(world), "CONFIG SET reads stale", "+OK\r\n");

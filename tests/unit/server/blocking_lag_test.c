@@ -1,6 +1,5 @@
 /* blocking_lag_test.c - the time-out of BLPOP on a node that lags or has no quorum: a null reply must not
  * hide an acknowledged element. */
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "support/places_world.h"
 #include "support/test.h"
@@ -8,13 +7,6 @@
 #define NOTHING "*-1\r\n"
 #define ONE(key, element) "*2\r\n$1\r\n" key "\r\n$1\r\n" element "\r\n"
 #define SECOND 1000000u
-
-static struct world *begin(void)
-{
-    struct world *world = world_create();
-    world->node->status.level = FL__BLOCKING_LEVEL;
-    return world;
-}
 
 /* A command that came through another node; value NULL: it has none. */
 static void apply_foreign(struct world *world, const char *name, const char *key, const char *value)
@@ -33,7 +25,7 @@ static void apply_foreign(struct world *world, const char *name, const char *key
 /* The element was acknowledged by another node before the calls began. */
 TEST(test_a_short_time_out_on_a_node_that_lags_hides_no_element)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *first = client_connect(world), *second = client_connect(world),
                         *sorted = client_connect(world);
     world->node->holds_reads = world->node->holds_proposals = true;
@@ -62,7 +54,7 @@ static void expect_unavailable(struct fl_io_stream *client)
 
 TEST(test_a_node_without_a_quorum_does_not_report_an_empty_list)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world);
     world->node->holds_reads = true;
     expect(waiting, "BLPOP q 0.1", "");
@@ -75,7 +67,7 @@ TEST(test_a_node_without_a_quorum_does_not_report_an_empty_list)
 
 TEST(test_a_pop_that_is_refused_after_its_time_out_reports_the_refusal)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world);
     apply_foreign(world, "RPUSH", "q", "a");
     world->node->holds_proposals = true;
@@ -90,7 +82,7 @@ TEST(test_a_pop_that_is_refused_after_its_time_out_reports_the_refusal)
 /* The call saw an element, so it began without a read. */
 TEST(test_a_call_whose_pop_was_refused_times_out_after_a_read)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world);
     apply_foreign(world, "RPUSH", "q", "a");
     world->node->holds_reads = world->node->holds_proposals = true;

@@ -1,7 +1,6 @@
 /* blocking_test.c - clients that wait for an element on one node, beside others that push through it and
  * through other nodes. What Redis answers is compared with Redis (tests/process/compare.sh). */
 #include "base/number.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
 #include "server/replica/snapshot.h"
@@ -12,13 +11,6 @@
 #define NOTHING "*-1\r\n"
 #define ONE(key, element) "*2\r\n$1\r\n" key "\r\n$1\r\n" element "\r\n"
 #define SECOND 1000000u
-
-static struct world *begin(void)
-{
-    struct world *world = world_create();
-    world->node->status.level = FL__BLOCKING_LEVEL;
-    return world;
-}
 
 /* A command that came through another node; value NULL: it has none. */
 static void apply_foreign(struct world *world, const char *name, const char *key, const char *value)
@@ -44,7 +36,7 @@ static void expect_closed(const struct fl_io_stream *client)
 
 TEST(test_a_push_and_the_pop_that_it_serves_are_one_entry)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     expect_text(waiting, "");
@@ -58,7 +50,7 @@ TEST(test_a_push_and_the_pop_that_it_serves_are_one_entry)
 
 TEST(test_a_push_takes_along_as_many_as_it_has_elements_for)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *clients[4], *client = client_connect(world);
     for (int k = 0; k < 4; k++) {
         clients[k] = client_connect(world);
@@ -83,7 +75,7 @@ TEST(test_a_push_takes_along_as_many_as_it_has_elements_for)
 
 TEST(test_what_another_node_pushed_is_taken_by_an_entry_of_ones_own)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *one = client_connect(world), *other = client_connect(world);
     client_send(one, "BLPOP q 0\r\n");
     client_send(other, "BRPOP q r 0\r\n");
@@ -99,7 +91,7 @@ TEST(test_what_another_node_pushed_is_taken_by_an_entry_of_ones_own)
 /* The first element has sent an entry off, in which only one is served. */
 TEST(test_what_comes_while_one_is_served_is_for_the_next)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *one = client_connect(world), *other = client_connect(world),
                         *client = client_connect(world);
     expect(client, "ACL SETUSER ann on nopass ~* +@all", OK);
@@ -125,7 +117,7 @@ TEST(test_what_comes_while_one_is_served_is_for_the_next)
 
 TEST(test_a_node_that_stood_still_takes_nothing_before_it_is_up_to_date)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *one = client_connect(world);
     for (int was_still = 0; was_still < 2; was_still++) {
         client_send(one, "BLPOP q 0\r\n");
@@ -142,7 +134,7 @@ TEST(test_a_node_that_stood_still_takes_nothing_before_it_is_up_to_date)
 /* As in Redis: in the order in which the keys came into being, and not in that of the call. */
 TEST(test_who_waits_for_several_keys_is_served_from_the_first_that_was_made)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q r 0\r\n");
     client_send(client, "MULTI\r\nRPUSH r b\r\nRPUSH q a\r\nEXEC\r\n");
@@ -154,7 +146,7 @@ TEST(test_who_waits_for_several_keys_is_served_from_the_first_that_was_made)
 
 TEST(test_an_element_goes_on_to_who_waits_where_it_is_moved)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *one = client_connect(world), *two = client_connect(world),
                         *client = client_connect(world);
     client_send(one, "BLMOVE b c LEFT RIGHT 0\r\n");
@@ -170,7 +162,7 @@ TEST(test_an_element_goes_on_to_who_waits_where_it_is_moved)
 /* Another node was quicker. */
 TEST(test_who_comes_too_late_keeps_his_place)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *one = client_connect(world), *other = client_connect(world);
     client_send(one, "BLPOP q 0\r\n");
     client_send(other, "BLPOP q 0\r\n");
@@ -188,7 +180,7 @@ TEST(test_who_comes_too_late_keeps_his_place)
 
 TEST(test_a_wrong_type_is_told_at_first_and_waited_out_later)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(client, "SET q x", OK);
     expect(waiting, "BLPOP r q 0", "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n");
@@ -203,7 +195,7 @@ TEST(test_a_wrong_type_is_told_at_first_and_waited_out_later)
 
 TEST(test_who_waits_has_the_rights_of_the_moment_when_it_is_served)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(client, "ACL SETUSER ann on nopass ~* +@all", OK);
     expect(waiting, "AUTH ann x", OK);
@@ -219,7 +211,7 @@ TEST(test_who_waits_has_the_rights_of_the_moment_when_it_is_served)
 
 TEST(test_a_time_out_comes_in_time)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *long_one = client_connect(world), *short_one = client_connect(world);
     client_send(long_one, "BLPOP q 2\r\n");
     client_send(short_one, "BZPOPMIN z 0.05\r\n");
@@ -237,7 +229,7 @@ TEST(test_a_time_out_comes_in_time)
 
 TEST(test_a_time_out_waits_for_an_element_that_is_on_its_way)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     for (int k = 0; k < 2; k++) {
         client_send(waiting, "BLPOP q 0.1\r\n");
@@ -256,7 +248,7 @@ TEST(test_a_time_out_waits_for_an_element_that_is_on_its_way)
 
 TEST(test_unblock_ends_the_waiting_in_either_way)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *caller = client_connect(world), *waiting = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     expect_part(caller, "CLIENT LIST ID 2", " flags=b ");
@@ -274,7 +266,6 @@ TEST(test_unblock_ends_the_waiting_in_either_way)
 TEST(test_a_node_that_is_drained_lets_go_of_them_once_another_one_leads)
 {
     struct world *world = create_world();
-    world->node->status.level = FL__BLOCKING_LEVEL;
     struct fl_io_stream *operator_ = client_connect(world), *waiting = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     expect(operator_, "FAIRLEAD DRAIN", OK);
@@ -288,7 +279,7 @@ TEST(test_a_node_that_is_drained_lets_go_of_them_once_another_one_leads)
 
 TEST(test_a_node_that_stops_lets_go_of_them)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     fl_server_close(world->server, world_on_closed, world);
@@ -301,7 +292,7 @@ TEST(test_a_node_that_stops_lets_go_of_them)
 
 TEST(test_a_node_without_a_leader_lets_go_of_them_after_a_while)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     world->node->status.has_leader = false;
@@ -334,7 +325,7 @@ static struct late forget_proposal(struct world *world)
 
 TEST(test_an_entry_of_unknown_outcome_may_still_serve)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     world->node->holds_proposals = true;
@@ -351,7 +342,7 @@ TEST(test_an_entry_of_unknown_outcome_may_still_serve)
 /* Until it is certain that the first entry never comes, nothing else may serve the client. */
 TEST(test_whose_entry_is_in_doubt_is_in_no_other)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     world->node->holds_proposals = true;
@@ -380,7 +371,7 @@ TEST(test_whose_entry_is_in_doubt_is_in_no_other)
 static void check_given_back(const char *fill, const char *pop, const char *push, const char *look,
                              const char *expected)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, pop);
     world->node->holds_proposals = true;
@@ -413,7 +404,7 @@ TEST(test_what_was_taken_for_a_client_that_has_gone_is_given_back)
 
 TEST(test_it_is_given_back_once_however_often_that_is_tried)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     world->node->holds_proposals = true;
@@ -453,7 +444,7 @@ TEST(test_a_key_that_comes_back_expires_when_it_would_have)
 {
     for (int k = 0; k < 4; k++) {
         const bool is_made_anew = k & 1, is_tried_again = k & 2;
-        struct world *world = begin();
+        struct world *world = world_create();
         struct fl_io_stream *client = client_connect(world);
         world->node->wall_us = world->node->clock_us + 3600 * (uint64_t)SECOND;
         lose_client(world, client, "MULTI\r\nRPUSH q a\r\nPEXPIRE q 5000\r\nEXEC\r\n");
@@ -479,7 +470,7 @@ TEST(test_a_key_that_comes_back_expires_when_it_would_have)
 
 TEST(test_it_expires_also_if_there_was_no_room_for_it_at_first)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->wall_us = world->node->clock_us + 3600 * (uint64_t)SECOND;
     lose_client(world, client, "MULTI\r\nRPUSH q a\r\nPEXPIRE q 5000\r\nEXEC\r\n");
@@ -509,7 +500,7 @@ TEST(test_what_is_deleted_meanwhile_is_not_given_back)
                  {"FLUSHALL", "ASYNC", ":0\r\n"},
                  {"FLUSHDB", "SYNC", ":0\r\n"}};
     for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
-        struct world *world = begin();
+        struct world *world = world_create();
         struct fl_io_stream *client = client_connect(world);
         lose_client(world, client, "MULTI\r\nRPUSH q a\r\nPEXPIRE q 50000\r\nEXEC\r\n");
         client_send(client, "CLIENT PAUSE 300 WRITE\r\n");
@@ -527,7 +518,7 @@ TEST(test_what_is_deleted_meanwhile_is_not_given_back)
 /* Entries that another state has replaced may have served them. */
 TEST(test_another_state_ends_the_connections_of_those_who_were_on_their_way)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *taken = client_connect(world), *other = client_connect(world),
                         *client = client_connect(world);
     client_send(taken, "BLPOP q 0\r\n");
@@ -549,7 +540,7 @@ TEST(test_another_state_ends_the_connections_of_those_who_were_on_their_way)
 
 TEST(test_in_a_transaction_nothing_waits_and_once_takes_it_only_there)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "MULTI\r\nBLPOP q 0\r\nBLMOVE q r LEFT LEFT 0\r\nRPUSH q a\r\nBRPOP q 0\r\n");
     (void)client_take(client);
@@ -566,7 +557,7 @@ TEST(test_in_a_transaction_nothing_waits_and_once_takes_it_only_there)
 
 TEST(test_a_paused_node_serves_nobody_until_the_end_of_the_pause)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     client_send(waiting, "BLPOP q 0\r\n");
     expect(client, "CLIENT PAUSE 500 WRITE", OK);
@@ -580,7 +571,7 @@ TEST(test_a_paused_node_serves_nobody_until_the_end_of_the_pause)
 
 TEST(test_listeners_hear_of_the_push_and_then_of_the_pop)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world),
                         *listener = client_connect(world);
     expect(client, "CONFIG SET notify-keyspace-events Kl", OK);
@@ -595,7 +586,7 @@ TEST(test_listeners_hear_of_the_push_and_then_of_the_pop)
 
 TEST(test_who_waits_in_a_database_is_served_from_there)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(waiting, "SELECT 3", OK);
     client_send(waiting, "BLPOP q 0\r\n");
@@ -625,7 +616,7 @@ TEST(test_who_waits_in_a_database_is_served_from_there)
 /* What takes memory; who only takes elements makes room. */
 TEST(test_above_maxmemory_moves_and_pops_wait_for_their_elements)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     expect(client, "SET a x", OK);
     expect(client, "CONFIG SET maxmemory 1", OK);
@@ -640,19 +631,10 @@ TEST(test_above_maxmemory_moves_and_pops_wait_for_their_elements)
     world_destroy(world);
 }
 
-TEST(test_nobody_waits_before_the_upgrade_is_complete)
-{
-    struct world *world = begin();
-    struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__BLOCKING_LEVEL - 1;
-    expect_part(client, "BLPOP q 0", "[FL3042]");
-    world_destroy(world);
-}
-
 /* Then the element comes with an entry of its own. */
 TEST(test_who_names_very_much_is_not_taken_along_by_others)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *waiting = client_connect(world), *client = client_connect(world);
     const size_t key_size = 60000, keys = 20;
     char *key = malloc(key_size + 1);
@@ -681,7 +663,7 @@ TEST(test_who_names_very_much_is_not_taken_along_by_others)
 
 TEST(test_whoever_asks_for_several_keys_has_a_place_in_each_line)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *clients[100];
     char line[64];
     for (int k = 0; k < 100; k++) {

@@ -2,7 +2,6 @@
  * the test's own: see support/server_world.h. */
 #include "base/number.h"
 #include "keyspace/acl/acl_check.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "support/server_world.h"
 #include "support/test.h"
@@ -58,7 +57,6 @@ static struct world *begin_with(const char *password, bool has_common_name_users
     vtable = world_vtable;
     vtable.identify_user = identify_user;
     world->io.vtable = &vtable;
-    world->node->status.level = FL__WHILE_ON_LEVEL;
     shown = (struct fl_io_user){.name = "ann"};
     memcpy(shown.cluster_id, world->node->status.cluster_id, sizeof shown.cluster_id);
     greeted_count = 0;
@@ -114,9 +112,8 @@ TEST(test_a_user_that_is_missing_or_off_or_unclear_gets_nothing_even_without_a_p
 TEST(test_off_and_deluser_end_the_connections_of_the_certificate)
 {
     static const char *const calls[] = {"PING\r\n", "BLPOP ann:l 0\r\n", "SUBSCRIBE c\r\n"};
-    for (int k = 0; k < 12; k++) {
+    for (int k = 0; k < 6; k++) {
         struct world *world = begin_with("pw", false);
-        world->node->status.level = k < 6 ? FL__WHILE_ON_LEVEL : FL__WHILE_ON_LEVEL - 1;
         struct fl_io_stream *client = connect_with_certificate(world);
         client_send(client, calls[k % 3]);
         (void)client_take(client);
@@ -160,27 +157,23 @@ TEST(test_a_node_that_lags_goes_by_the_newest_users)
     }
 }
 
-TEST(test_a_write_behind_off_in_the_log_is_not_done_from_level_9_on)
+TEST(test_a_write_behind_off_in_the_log_is_not_done)
 {
-    for (int has_level = 0; has_level < 2; has_level++) {
-        struct world *world = begin_with(NULL, false);
-        world->node->status.level = FL__WHILE_ON_LEVEL - 1 + (uint32_t)has_level;
-        struct fl_io_stream *client = connect_with_certificate(world);
-        expect(client, "SET ann:1 early", OK);
-        world->node->holds_proposals = true;
-        expect(client, "SET ann:1 later", "");
-        apply(world, "ACL SETUSER ann off");
-        node_apply(world->node);
-        world_run(world);
-        expect_part(client_connect(world), "GET ann:1", has_level ? "early" : "later");
-        world_destroy(world);
-    }
+    struct world *world = begin_with(NULL, false);
+    struct fl_io_stream *client = connect_with_certificate(world);
+    expect(client, "SET ann:1 early", OK);
+    world->node->holds_proposals = true;
+    expect(client, "SET ann:1 later", "");
+    apply(world, "ACL SETUSER ann off");
+    node_apply(world->node);
+    world_run(world);
+    expect_part(client_connect(world), "GET ann:1", "early");
+    world_destroy(world);
 }
 
 TEST(test_a_read_that_waits_for_its_barrier_is_not_answered_after_off)
 {
     struct world *world = begin_with("pw", false);
-    world->node->status.level = FL__WHILE_ON_LEVEL - 1;
     struct fl_io_stream *client = connect_with_certificate(world);
     expect(client, "PING", "+PONG\r\n");
     world->node->holds_reads = true;

@@ -2,7 +2,6 @@
  * LATENCY. */
 #include "base/number.h"
 #include "keyspace/entry/command.h"
-#include "keyspace/entry/levels.h"
 #include "server/monitor/slowlog.h"
 #include "server/monitor/stats.h"
 #include "server/state/command_table.h"
@@ -168,7 +167,6 @@ static void test_a_pause_of_writes_lets_scripts_pass_that_declare_no_writes(void
 {
     (void)state;
     struct world *world = world_create();
-    world->node->status.level = FL__COMMAND_LEVEL_MAX;
     struct fl_io_stream *caller = client_connect(world), *writer = client_connect(world);
     expect(caller,
            "FUNCTION LOAD \"#!lua name=l\\nlocal f = function() return 3 end "
@@ -205,7 +203,6 @@ static void test_info_counts_paused_clients_as_blocked(void **state)
 {
     (void)state;
     struct world *world = world_create();
-    world->node->status.level = FL__BLOCKING_LEVEL;
     struct fl_io_stream *caller = client_connect(world), *writer = client_connect(world);
     struct fl_io_stream *once = client_connect(world), *queue = client_connect(world);
     expect(caller, "CLIENT PAUSE 1000 WRITE", OK);
@@ -274,7 +271,6 @@ static void test_info_counts_the_cached_scripts(void **state)
 {
     (void)state;
     struct world *world = world_create();
-    world->node->status.level = FL__BLOCKING_LEVEL;
     struct fl_io_stream *client = client_connect(world);
     client_send(client, "SCRIPT LOAD return\r\nEVAL return(1) 0\r\nEVAL return(1) 0\r\n");
     client_take(client);
@@ -289,7 +285,7 @@ static void test_calls_failures_and_errors_are_counted_until_they_are_reset(void
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    client_send(client, "SET a x\r\nINCR a\r\nGET a\r\nGET a\r\nGET\r\nNOSUCH\r\nSELECT 9\r\nAUTH x y\r\n");
+    client_send(client, "SET a x\r\nINCR a\r\nGET a\r\nGET a\r\nGET\r\nNOSUCH\r\nSELECT x\r\nAUTH x y\r\n");
     client_take(client);
     expect_part(client, "INFO commandstats",
                 "cmdstat_get:calls=2,usec=0,usec_per_call=0.00,rejected_calls=1,failed_calls=0\r\n");
@@ -435,7 +431,6 @@ static void test_info_has_subexpiry_only_where_fields_expire(void **state)
 {
     (void)state;
     struct world *world = world_create();
-    world->node->status.level = FL__COMMAND_LEVEL_MAX;
     world_wait(world, 200000);
     struct fl_io_stream *client = client_connect(world);
     expect(client, "HSET plain f 1", ":1\r\n");
@@ -486,7 +481,6 @@ static void test_a_push_that_serves_a_blocked_client_is_logged_as_a_push(void **
 {
     (void)state;
     struct world *world = world_create();
-    world->node->status.level = FL__COMMAND_LEVEL_MAX;
     world_wait(world, 200000);
     struct fl_io_stream *client = client_connect(world), *blocked = client_connect(world);
     expect(blocked, "BLPOP q 0", "");
@@ -523,7 +517,6 @@ static void test_there_are_no_latency_events_and_no_functions(void **state)
     expect(client, "LATENCY HISTORY command", "*0\r\n");
     expect(client, "FUNCTION FLUSH", OK);
     expect(client, "FUNCTION LIST", "*0\r\n");
-    expect_part(client, "FUNCTION LOAD x", "-ERR 'function|load' is available when all nodes have");
     expect(client, "MODULE LIST", "*0\r\n");
     expect_part(client, "MODULE LOAD /x.so", "-ERR Fairlead has no modules: ");
     world_destroy(world);

@@ -87,21 +87,26 @@ static void append(struct world *world, const char *line)
 }
 
 /* A follower that reaches its leader, and whose read barriers do not pass. `password` is that of its file. */
-static struct world *begin_lagging(const char *password, enum fl_server_reads reads)
+static struct world *begin_lagging_with_floor(const char *password, enum fl_server_reads reads,
+                                              uint32_t floor)
 {
     struct fl_server_options options;
     world_options(&options);
     options.password = password;
     options.reads = reads;
-    struct world *world = world_create_with(&options);
+    struct world *world = world_create_with_floor(&options, floor);
     struct fl_node *node = world->node;
-    node->status.level = FL__DATABASES_LEVEL;
     node->status.role = FL_FOLLOWER;
     node->status.leader = node->status.peers[1].member.id;
     apply(world, "SET a hidden");
     world_wait(world, 200000);
     node->holds_reads = node->holds_logins = true;
     return world;
+}
+
+static struct world *begin_lagging(const char *password, enum fl_server_reads reads)
+{
+    return begin_lagging_with_floor(password, reads, FL__LEVEL_FLOOR);
 }
 
 static void lose_quorum(struct world *world)
@@ -363,33 +368,30 @@ TEST(test_a_certificate_stands_for_the_default_user_only_while_that_is_on)
 
 TEST(test_no_command_is_refused_for_a_level_that_the_node_has_not_confirmed)
 {
-    static const char *const calls[] = {"RPUSH l x\r\n", "SELECT 3\r\n", "ONCE t INCR n\r\n",
-                                        "EVAL \"return 1\" 0\r\n", "ACL SETUSER ann\r\n"};
+    static const char *const calls[] = {"PFADD h x\r\n", "PFCOUNT h\r\n", "SET a 1 IFEQ hidden\r\n",
+                                        "ONCE t PFADD h x\r\n"};
     for (size_t k = 0; k < 2 * sizeof calls / sizeof *calls; k++) {
         const bool is_in_time = k % 2;
-        struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
+        struct world *world = begin_lagging_with_floor(NULL, FL_READS_LINEAR, FL__NEWER_COMMANDS_LEVEL - 1);
         world->node->holds_logins = false;
-        world->node->status.level = 1;
         struct fl_io_stream *client = client_connect(world);
         client_send(client, calls[k / 2]);
         world_wait(world, is_in_time ? 1000000 : 4200000);
-        world->node->status.level = FL__DATABASES_LEVEL;
+        world->node->status.level = FL__NEWER_COMMANDS_LEVEL;
         catch_up(world);
         const char *reply = client_take(client);
-        assert_true(is_in_time ? reply[0] == ':' || reply[0] == '+'
-                               : strncmp(reply, "-CLUSTERDOWN ", 13) == 0);
+        if (is_in_time ? reply[0] != ':' && reply[0] != '+' : strncmp(reply, "-CLUSTERDOWN ", 13) != 0)
+            fail_msg("%s got %s", calls[k / 2], reply);
         world_destroy(world);
     }
 }
 
-/* The SET would go to database 0. */
-TEST(test_a_connection_ends_where_select_could_not_be_confirmed)
+TEST(test_a_connection_ends_where_the_level_of_a_stale_read_could_not_be_confirmed)
 {
-    struct world *world = begin_lagging(NULL, FL_READS_LINEAR);
+    struct world *world = begin_lagging_with_floor(NULL, FL_READS_STALE, FL__STREAMS_LEVEL - 1);
     world->node->holds_logins = false;
-    world->node->status.level = 1;
     struct fl_io_stream *client = client_connect(world);
-    client_send(client, "SELECT 3\r\nSET b 1\r\n");
+    client_send(client, "XLEN s\r\nSET b 1\r\n");
     world_wait(world, 4200000);
     expect_text(client,
                 "-CLUSTERDOWN n1 cannot confirm with a majority which level the cluster has; not done, "
@@ -620,7 +622,6 @@ TEST(test_a_stale_read_that_waits_shows_nothing_from_after_a_revocation)
 {
     for (int is_revoked = 0; is_revoked < 2; is_revoked++) {
         struct world *world = begin_lagging("old", FL_READS_STALE);
-        world->node->status.level = FL__STREAMS_LEVEL;
         lose_quorum(world);
         struct fl_io_stream *client = log_in_provisionally(world, "AUTH old\r\n");
         expect(client, "XREAD BLOCK 0 STREAMS s 0", "");

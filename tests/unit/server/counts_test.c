@@ -2,7 +2,6 @@
  *
  * Each test has three servers with fake nodes (support/server_world.h). The first one is asked, and the test
  * carries its questions to the other two. node_poll_test.c tests how real nodes carry them. */
-#include "host/common/limits.h"
 #include "resp/limits.h"
 #include "server/monitor/stats.h"
 #include "server/pubsub/counts.h"
@@ -37,7 +36,6 @@ static void start(void)
     for (uint32_t n = 0; n < 3; n++) {
         worlds[n] = world_create();
         worlds[n]->node->poll_reach = FL__POLL_POSSIBLE;
-        worlds[n]->node->status.level = FL__LEVEL_MAX;
         for (uint32_t k = 0; k < (n == 1 ? 9 : 1); k++)
             (void)subscribe(n, "SUBSCRIBE a");
     }
@@ -412,7 +410,7 @@ TEST(test_a_stop_waits_for_the_answers_to_an_open_question)
     world_destroy(worlds[2]);
 }
 
-TEST(test_beside_an_older_member_each_node_counts_its_own_subscribers)
+TEST(test_a_node_that_can_ask_nobody_counts_its_own_subscribers)
 {
     start();
     worlds[0]->node->poll_reach = FL__POLL_UNREACHABLE;

@@ -4,7 +4,6 @@
  * IPv6 address. */
 #include "base/number.h"
 #include "keyspace/commands/slot.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/database.h"
 #include "server/state/command_table.h"
 #include "server/state/server.h"
@@ -539,7 +538,6 @@ static void test_who_selected_another_database_is_not_moved(void **state)
     (void)state;
     struct world *world = create_follower(FL_FOLLOWER_MOVED);
     struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__DATABASES_LEVEL;
     expect(client, "SELECT 3", "+OK\r\n");
     expect(client, "SET foo 3", "+OK\r\n");
     expect(client, "CLUSTER COUNTKEYSINSLOT 12182", ":0\r\n"); /* What cluster clients see. */

@@ -1,5 +1,4 @@
 /* drain_test.c - FAIRLEAD DRAIN: a node that sends its clients to the others. It is n1 of three. */
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/served_format.h"
 #include "support/places_world.h"
 #include "support/test.h"
@@ -162,7 +161,6 @@ TEST(test_a_wait_without_end_does_not_keep_a_node_from_draining)
 TEST(test_who_waits_for_an_element_reads_earlier_answers_first)
 {
     struct world *world = create_world();
-    world->node->status.level = FL__BLOCKING_LEVEL;
     struct fl_io_stream *operator_ = client_connect(world), *waiting = client_connect(world);
     waiting->holds_sends = true;
     client_send(waiting, "INCR a\r\n");

@@ -1,6 +1,5 @@
 /* full_memory_test.c - what a server refuses before it proposes an entry, it refuses as a whole; and workers
  * can drain a queue above maxmemory. tests/unit/keyspace/whole_call_test.c has the errors within an entry. */
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/once_tokens.h"
 #include "server/state/server.h"
@@ -13,10 +12,9 @@
 #define MOVE "EVAL \"redis.call('zrem','delayed','job') return redis.call('lpush','waiting','job')\" 0"
 #define PUSH "EVAL \"return redis.call('lpush','waiting','new')\" 0"
 
-static struct fl_io_stream *begin(struct world **world, uint32_t level)
+static struct fl_io_stream *begin(struct world **world)
 {
     *world = world_create();
-    (*world)->node->status.level = level;
     struct fl_io_stream *client = client_connect(*world);
     expect(client, "ZADD delayed 1 job", ":1\r\n");
     expect(client, "SETRANGE ballast 999999 x", ":1000000\r\n");
@@ -41,7 +39,7 @@ static void expect_refusal(struct fl_io_stream *client, const char *commands, co
 TEST(test_a_full_log_refuses_the_whole_call)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__WHOLE_CALL_LEVEL);
+    struct fl_io_stream *client = begin(&world);
     world->node->refuse_propose = FL_ELOGFULL;
     expect_refusal(client, MOVE "\r\n", "-OOM the log");
     expect_refusal(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\nEXEC\r\n",
@@ -49,11 +47,10 @@ TEST(test_a_full_log_refuses_the_whole_call)
     world_destroy(world);
 }
 
-TEST(test_a_level_or_once_refuses_the_whole_transaction)
+TEST(test_once_refuses_the_whole_transaction)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__STREAMS_LEVEL - 1);
-    expect_refusal(client, "MULTI\r\nZREM delayed job\r\nXADD waiting * a b\r\nEXEC\r\n", "-EXECABORT");
+    struct fl_io_stream *client = begin(&world);
     expect_refusal(client, "MULTI\r\nZREM delayed job\r\nDBSIZE\r\nLPUSH waiting job\r\nONCE t EXEC\r\n",
                    "-EXECABORT");
     expect_refusal(client, "MULTI\r\nZREM delayed job\r\nONCE t LPUSH waiting job\r\nEXEC\r\n", "-EXECABORT");
@@ -65,7 +62,7 @@ TEST(test_a_level_or_once_refuses_the_whole_transaction)
 TEST(test_maxmemory_refuses_the_whole_transaction)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    struct fl_io_stream *client = begin(&world);
     client_send(client, "MULTI\r\nZREM delayed job\r\nLPUSH waiting job\r\n");
     expect_text(client, OK QUEUED QUEUED);
     fill(world);
@@ -81,7 +78,7 @@ TEST(test_maxmemory_refuses_the_whole_transaction)
 TEST(test_workers_move_jobs_between_lists_above_maxmemory)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    struct fl_io_stream *client = begin(&world);
     expect(client, "LPUSH a job", ":1\r\n");
     fill(world);
     expect(client, "RPOPLPUSH a b", JOB);
@@ -97,7 +94,7 @@ TEST(test_workers_move_jobs_between_lists_above_maxmemory)
 TEST(test_copies_of_many_clients_do_not_pass_maxmemory_together)
 {
     struct world *world;
-    struct fl_io_stream *clients[10] = {begin(&world, FL__LARGE_COPY_LEVEL)};
+    struct fl_io_stream *clients[10] = {begin(&world)};
     uint32_t copies = 0;
     for (size_t k = 1; k < 10; k++)
         clients[k] = client_connect(world);
@@ -123,7 +120,7 @@ TEST(test_copies_of_many_clients_do_not_pass_maxmemory_together)
 TEST(test_workers_drain_a_full_queue_with_once)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    struct fl_io_stream *client = begin(&world);
     fill(world);
     expect_refusal(client, "ONCE a LPUSH waiting new\r\n", "-OOM");
     expect_refusal(client, "ONCE b " PUSH "\r\n", "-OOM");
@@ -137,7 +134,7 @@ TEST(test_workers_drain_a_full_queue_with_once)
 TEST(test_tokens_do_not_grow_without_end_above_maxmemory)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    struct fl_io_stream *client = begin(&world);
     uint32_t count = 0;
     fill(world);
     for (char line[64]; count < 10000; count++) {
@@ -155,19 +152,10 @@ TEST(test_tokens_do_not_grow_without_end_above_maxmemory)
     world_destroy(world);
 }
 
-TEST(test_below_its_level_once_takes_no_token_above_maxmemory)
-{
-    struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL - 1);
-    fill(world);
-    expect_refusal(client, "ONCE a " MOVE "\r\n", "-OOM");
-    world_destroy(world);
-}
-
 TEST(test_pipelined_copies_do_not_pass_maxmemory_together)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__LARGE_COPY_LEVEL);
+    struct fl_io_stream *client = begin(&world);
     expect(client, "EVAL \"for i=1,1000 do redis.call('rpush','list',string.rep('x',1000)) end\" 0",
            "$-1\r\n");
     world->server->options.memory_max = fl__store_memory(world->server->store) + 100000;
@@ -183,7 +171,7 @@ TEST(test_pipelined_copies_do_not_pass_maxmemory_together)
 TEST(test_a_node_without_memory_advises_more_memory_and_a_retry)
 {
     struct world *world;
-    struct fl_io_stream *client = begin(&world, FL__SCRIPT_OOM_LEVEL);
+    struct fl_io_stream *client = begin(&world);
     world->node->status.fatal = 7;
     world->server->availability.broken = true;
     expect_part(client, "SET a 1",

@@ -14,7 +14,6 @@ TEST(test_each_reason_against_a_transfer_has_its_text_and_code)
         [FL_INELIGIBLE_STARTING] = {"it takes no part", "[FL3025]"},
         [FL_INELIGIBLE_DOWN] = {"it is not connected", "[FL3024]"},
         [FL_INELIGIBLE_SILENT] = {"it does not answer", "[FL3024]"},
-        [FL_INELIGIBLE_VERSION] = {"older version", "[FL3024]"},
         [FL_INELIGIBLE_DRAINED] = {"it accepts no clients", "[FL3023]"},
         [FL_INELIGIBLE_DISK_FULL] = {"full disk", "[FL3024]"},
         [FL_INELIGIBLE_DISK_SLOW] = {"waits for its disk", "[FL3025]"},
@@ -29,6 +28,8 @@ TEST(test_each_reason_against_a_transfer_has_its_text_and_code)
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_transfer = FL_EREFUSED;
     for (unsigned k = 1; k < sizeof expected / sizeof *expected; k++) {
+        if (k == FL_INELIGIBLE_VERSION)
+            continue; /* No node gives this reason. */
         world->node->eligibility[1] = (enum fl_eligibility)k;
         expect_part(client, "FAIRLEAD TRANSFER n2", expected[k][0]);
         expect_part(client, "FAIRLEAD TRANSFER n2", expected[k][1]);

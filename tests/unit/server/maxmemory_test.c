@@ -13,13 +13,6 @@
 #define SECOND 1000000u
 #define LIMIT 200000
 
-static struct world *create_world(void)
-{
-    struct world *world = world_create();
-    world->node->status.level = FL__EVICTION_LEVEL;
-    return world;
-}
-
 /* As expect(), for a line that is no literal. */
 static void ask(struct fl_io_stream *client, const char *line, const char *reply)
 {
@@ -112,7 +105,7 @@ static void expect_setting(struct fl_io_stream *client, const char *name, const 
 
 TEST(test_a_full_cache_takes_writes_and_spares_other_databases)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *listener = client_connect(world);
     expect(client, "SET lock 1", OK);
     expect(client, "CONFIG SET maxmemory 200000 maxmemory-policy allkeys-lru maxmemory-databases 1", OK);
@@ -148,7 +141,7 @@ TEST(test_above_the_limit_all_that_may_add_data_waits_for_eviction)
         {"MULTI\r\nEVAL \"return redis.call('set','a',1)\" 0\r\n", "EXEC\r\n", "*1\r\n" OK},
     };
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
-        struct world *world = create_world();
+        struct world *world = world_create();
         struct fl_io_stream *client = overfill(world), *reader = client_connect(world);
         const uint64_t limit = world->server->options.memory_max;
         world->server->options.memory_max = 0;
@@ -170,7 +163,7 @@ TEST(test_above_the_limit_all_that_may_add_data_waits_for_eviction)
 
 TEST(test_a_write_is_refused_at_once_if_nothing_can_be_evicted)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "CONFIG SET maxmemory-policy volatile-lru", OK);
     fill(client, 0, 10);
@@ -187,7 +180,7 @@ TEST(test_a_write_is_refused_at_once_if_nothing_can_be_evicted)
 
 TEST(test_a_write_that_waits_in_vain_is_refused_at_the_time_out)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = overfill(world);
     client_send(client, "SET a 1\r\n");
     world_wait(world, 3 * SECOND);
@@ -202,7 +195,7 @@ TEST(test_a_write_that_waits_in_vain_is_refused_at_the_time_out)
 /* Otherwise a node that lags would evict again at each time-out, for the same excess. */
 TEST(test_a_node_names_victims_only_if_its_last_entry_was_applied)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     (void)overfill(world);
     world_wait(world, SECOND); /* It gets no write. */
     assert_string_equal(next_proposal(world), "(evict 0 keys)");
@@ -222,7 +215,7 @@ TEST(test_a_node_names_victims_only_if_its_last_entry_was_applied)
 
 TEST(test_a_paused_node_and_a_denied_write_evict_nothing)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = overfill(world), *reader = client_connect(world);
     world->server->options.memory_max = 0;
     go_on(world);
@@ -243,7 +236,7 @@ TEST(test_a_paused_node_and_a_denied_write_evict_nothing)
 
 TEST(test_eviction_aborts_a_transaction_that_watches_the_key)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = overfill(world), *watcher = client_connect(world);
     expect(watcher, "WATCH k0", OK);
     go_on(world);
@@ -255,7 +248,7 @@ TEST(test_eviction_aborts_a_transaction_that_watches_the_key)
 
 TEST(test_reads_of_a_client_with_no_touch_are_no_use)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     expect(client, "CONFIG SET maxmemory-policy allkeys-lfu lfu-log-factor 0", OK);
     expect(client, "SET a 1\r\nCLIENT NO-TOUCH on", OK OK);
@@ -271,7 +264,7 @@ TEST(test_reads_of_a_client_with_no_touch_are_no_use)
 TEST(test_a_call_with_both_kinds_of_settings_is_all_or_nothing)
 {
     static const char call[] = "CONFIG SET maxmemory 1mb maxmemory-policy allkeys-lru\r\n";
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->holds_proposals = true;
     client_send(client, call);
@@ -290,7 +283,7 @@ TEST(test_a_call_with_both_kinds_of_settings_is_all_or_nothing)
 TEST(test_a_call_with_the_password_is_all_or_nothing)
 {
     static const char call[] = "CONFIG SET maxmemory 1mb requirepass secret\r\n";
-    struct world *world = create_world();
+    struct world *world = world_create();
     world->node->status.level = FL__AGREEMENT_LEVEL;
     struct fl_io_stream *client = client_connect(world);
     expect_part(client, "CONFIG SET requirepass secret maxmemory-policy allkeys-lru", "need a call each");
@@ -307,19 +300,14 @@ TEST(test_a_call_with_the_password_is_all_or_nothing)
     world_destroy(world);
 }
 
-TEST(test_calls_of_earlier_versions_succeed_without_the_cluster)
+TEST(test_the_calls_of_a_program_that_starts_succeed_without_the_cluster)
 {
     static const char call[] = "CONFIG SET maxmemory-policy NoEviction notify-keyspace-events Ex timeout 5";
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = world->server->level_seen = FL__EVICTION_LEVEL - 1;
     world->node->holds_proposals = true;
     ask(client, call, OK);
-    expect_part(client, "CONFIG SET maxmemory-policy allkeys-lru", "eviction begins when all nodes");
     expect(client, "CONFIG SET timeout 0", OK);
-    world_wait(world, 90 * SECOND);
-    assert_int_equal(world->node->proposed, 0);
-    world->node->status.level = FL__EVICTION_LEVEL;
     world_wait(world, SECOND);
     assert_string_equal(next_proposal(world),
                         "(from a node) CONFIG SET maxmemory-policy noeviction notify-keyspace-events xE");
@@ -335,7 +323,7 @@ TEST(test_calls_of_earlier_versions_succeed_without_the_cluster)
 /* The node has not applied yet what another node has set. */
 TEST(test_noeviction_reaches_the_log_even_if_it_seems_to_be_in_force)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->holds_proposals = true;
     expect(client, "CONFIG SET maxmemory-policy noeviction", OK);
@@ -356,7 +344,7 @@ TEST(test_noeviction_reaches_the_log_even_if_it_seems_to_be_in_force)
 
 TEST(test_a_node_publishes_its_own_events_and_those_of_the_cluster)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *listener = client_connect(world);
     expect_part(listener, "SUBSCRIBE __keyevent@0__:set", "subscribe");
     set_on_another_node(world, "notify-keyspace-events", "E$");
@@ -382,7 +370,7 @@ TEST(test_a_node_publishes_its_own_events_and_those_of_the_cluster)
 
 TEST(test_a_request_is_given_up_after_a_minute)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_propose = FL_EUNAVAILABLE;
     expect(client, "CONFIG SET notify-keyspace-events Ex", OK);
@@ -498,7 +486,7 @@ TEST(test_a_node_whose_noeviction_awaits_its_majority_evicts_nothing)
 
 TEST(test_ticks_follow_each_other_while_keys_are_overdue)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "EVAL \"for k=1,5000 do redis.call('set',k,1,'px',5) end\" 0", "$-1\r\n");
     const uint64_t proposed = world->node->proposed;
@@ -532,15 +520,10 @@ static uint64_t room_of_next_proposal(struct world *world)
 
 TEST(test_large_copies_get_the_room_below_maxmemory_once)
 {
-    struct world *world = create_world();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     expect(client, "EVAL \"for i=1,40 do redis.call('rpush','list',string.rep('x',2^20)) end\" 0", "$-1\r\n");
     world->server->options.memory_max = 1000 * MIB;
-    world->node->status.level = FL__LARGE_COPY_LEVEL - 1;
-    queue_copies(client);
-    expect_part(client, "EXEC", "exceeds the limit of 512 MiB");
-
-    world->node->status.level = FL__LARGE_COPY_LEVEL;
     queue_copies(client);
     queue_copies(other);
     world->node->holds_proposals = true;

@@ -1,6 +1,5 @@
 /* monitors_test.c - MONITOR: other nodes' writes, secrets, rights and limits.
  * tests/process/redis_tracking.mjs compares the lines with those of Redis. */
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/state.h"
 #include "server/state/server.h"
@@ -18,7 +17,6 @@ struct scene {
 static struct scene begin(void)
 {
     struct scene scene = {.world = world_create()};
-    scene.world->node->status.level = FL__COMMAND_LEVEL_MAX;
     world_wait(scene.world, 200000);
     scene.monitor = client_connect(scene.world);
     scene.client = client_connect(scene.world);

@@ -12,16 +12,9 @@
     "for each command [FL3040]\r\n"
 #define SECOND 1000000u
 
-static struct world *begin(void)
-{
-    struct world *world = world_create();
-    world->node->status.level = FL__ONCE_LEVEL;
-    return world;
-}
-
 TEST(test_a_command_sent_again_is_done_once_and_has_the_same_reply)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     expect(client, "ONCE t1 INCR a", ":1\r\n");
     expect(client, "ONCE t1 INCR a", ":1\r\n");
@@ -38,7 +31,7 @@ TEST(test_a_command_sent_again_is_done_once_and_has_the_same_reply)
 /* The first one is in the log, and nobody has heard of it. */
 TEST(test_after_an_unknown_outcome_the_repetition_tells_what_became_of_it)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     world->node->automatic = false;
     client_send(client, "ONCE t INCR a\r\n");
@@ -57,7 +50,7 @@ TEST(test_after_an_unknown_outcome_the_repetition_tells_what_became_of_it)
 
 TEST(test_another_command_under_the_same_token_is_refused)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t INCR a", ":1\r\n");
     expect(client, "ONCE t INCR b", USED);
@@ -75,7 +68,7 @@ TEST(test_another_command_under_the_same_token_is_refused)
 
 TEST(test_a_token_ends_by_the_logs_clock)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t PX 1000 INCR a", ":1\r\n");
     expect(client, "ONCE long INCR a", ":2\r\n");
@@ -92,7 +85,7 @@ TEST(test_a_token_ends_by_the_logs_clock)
 
 TEST(test_a_transaction_is_done_once_though_it_changed_what_was_watched)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     client_send(client, "WATCH a\r\nMULTI\r\nINCR a\r\nGET b\r\nONCE t EXEC\r\n");
     expect_text(client, OK OK QUEUED QUEUED "*2\r\n:1\r\n$-1\r\n");
@@ -115,7 +108,7 @@ TEST(test_a_transaction_is_done_once_though_it_changed_what_was_watched)
 /* It did nothing, so its token stands for nothing. */
 TEST(test_a_transaction_that_a_watch_refused_leaves_no_token)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     expect(client, "WATCH a", OK);
     expect(other, "SET a 1", OK);
@@ -128,7 +121,7 @@ TEST(test_a_transaction_that_a_watch_refused_leaves_no_token)
 
 TEST(test_replies_are_told_in_the_protocol_of_whoever_asks)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     client_send(other, "HELLO 3\r\n");
     client_take(other);
@@ -153,11 +146,10 @@ TEST(test_replies_are_told_in_the_protocol_of_whoever_asks)
 /* RESP2 has two kinds of nothing, and RESP3 one. */
 TEST(test_where_there_is_no_array_the_reply_says_so_both_times)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
     client_send(other, "HELLO 3\r\n");
     (void)client_take(other);
-    world->node->status.level = FL__BLOCKING_LEVEL;
     for (int k = 0; k < 2; k++) {
         client_send(client,
                     "MULTI\r\nGET a\r\nLPOP q\r\nLPOP q 2\r\nSADD s x\r\nSMEMBERS s\r\nZMPOP 1 z MIN\r\n"
@@ -174,7 +166,7 @@ TEST(test_where_there_is_no_array_the_reply_says_so_both_times)
 
 TEST(test_of_a_large_reply_only_that_it_was_done_is_kept)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     char part[64];
     expect(client, "SETRANGE a 65525 x", ":65526\r\n"); /* With what stands around it, 64 KiB. */
@@ -195,7 +187,7 @@ TEST(test_of_a_large_reply_only_that_it_was_done_is_kept)
 
 TEST(test_what_may_not_be_in_it_is_refused_and_changes_nothing)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     static const char *const refused[] = {
         "ONCE t",           "ONCE t PX 10",        "ONCE t PX 0 INCR a", "ONCE t PX x INCR a",
@@ -224,26 +216,21 @@ TEST(test_what_may_not_be_in_it_is_refused_and_changes_nothing)
     world_destroy(world);
 }
 
-TEST(test_before_its_level_it_is_refused_with_what_to_do)
+/* A leader whose configuration was lost could take such an entry. Versions of that level cannot read it. */
+TEST(test_an_old_entry_below_its_level_changes_nothing)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__ONCE_LEVEL - 1;
-    expect_part(client, "ONCE t INCR a", "fairlead upgrade finish; not done [FL3042]");
-    client_send(client, "MULTI\r\nINCR a\r\nONCE t EXEC\r\nEXEC\r\n");
-    assert_non_null(strstr(client_take(client), "[FL3042]\r\n-ERR EXEC without MULTI\r\n"));
-    world->node->status.level = FL__ONCE_LEVEL;
+    world->node->old_level = FL__ONCE_LEVEL - 1;
+    expect_part(client, "ONCE t INCR a", "-ERR the log entry is malformed; nothing was changed");
+    world->node->old_level = FL__ONCE_LEVEL;
     expect(client, "ONCE t INCR a", ":1\r\n");
-    /* A leader whose configuration was lost had taken it: no older version can read it. */
-    world->node->status.level = FL__ONCE_LEVEL - 1;
-    expect_part(client, "ONCE t2 INCR a", "-ERR the log entry is malformed; nothing was changed");
-    expect(client, "GET a", "$1\r\n1\r\n");
     world_destroy(world);
 }
 
 TEST(test_above_maxmemory_only_what_was_done_is_answered)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t INCR a", ":1\r\n");
     expect(client, "CONFIG SET maxmemory 1", OK);
@@ -256,7 +243,7 @@ TEST(test_above_maxmemory_only_what_was_done_is_answered)
 /* Other nodes have other listeners, and give the same reply. */
 TEST(test_publish_within_it_answers_0)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *listener = client_connect(world);
     client_send(listener, "SUBSCRIBE news\r\n");
     client_take(listener);
@@ -272,7 +259,7 @@ TEST(test_publish_within_it_answers_0)
 
 TEST(test_the_log_shows_what_is_done_once)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect(client, "ONCE t INCR a", ":1\r\n");
     expect_part(client, "FAIRLEAD LOG", "ONCE t; INCR a");

@@ -27,7 +27,7 @@ static struct world *create(const char *password, uint32_t level)
 /* Another member now runs with this password in its file, or without a file. */
 static void set_file(struct world *world, unsigned peer, const char *password)
 {
-    struct world *other = create(password, 0);
+    struct world *other = create(password, FL__LEVEL_FLOOR);
     world->node->values[peer] = other->node->values[0];
     world_destroy(other);
 }

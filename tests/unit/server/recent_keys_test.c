@@ -2,7 +2,6 @@
  * are, and what is said of them. */
 #include "base/number.h"
 #include "keyspace/apply/recent_keys.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
 #include "support/server_world.h"
@@ -10,13 +9,6 @@
 
 #define OK "+OK\r\n"
 #define SHOWN_MAX 65536
-
-static struct world *begin(void)
-{
-    struct world *world = world_create();
-    world->node->status.level = FL__BLOCKING_LEVEL;
-    return world;
-}
 
 static void run(struct fl_io_stream *client, const char *command)
 {
@@ -69,7 +61,7 @@ static void expect_names(struct fl_io_stream *client, const char *expected)
 
 TEST(test_each_type_is_told_by_its_first_elements_and_their_number)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     expect_keys(client, "[]");
     run(client, "SET s \"a \\\"b\\\"\"");
@@ -92,8 +84,7 @@ TEST(test_each_type_is_told_by_its_first_elements_and_their_number)
 
 TEST(test_a_stream_is_told_by_its_newest_entries_and_its_groups)
 {
-    struct world *world = begin();
-    world->node->status.level = FL__STREAMS_LEVEL;
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     run(client, "XGROUP CREATE empty g 0 MKSTREAM");
     run(client, "XADD x 1 old entry");
@@ -110,8 +101,7 @@ TEST(test_a_stream_is_told_by_its_newest_entries_and_its_groups)
 
 TEST(test_a_change_feed_has_its_prefix)
 {
-    struct world *world = begin();
-    world->node->status.level = FL__FEEDS_LEVEL;
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     run(client, "FEED CREATE f PREFIX \"a\\\"/\"");
     expect_keys(client, "[{\"database\":0,\"key\":\"f\",\"index\":1,\"type\":\"stream\",\"feed\":\"a\\\"/\","
@@ -121,7 +111,7 @@ TEST(test_a_change_feed_has_its_prefix)
 
 TEST(test_what_is_long_is_cut_between_characters_and_has_its_number)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     char line[4096], letters[40 * 3 + 1] = "", expected[256];
     for (int k = 0; k < 40; k++)
@@ -145,7 +135,7 @@ TEST(test_what_is_long_is_cut_between_characters_and_has_its_number)
 
 TEST(test_keys_that_look_the_same_have_numbers_of_their_own)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     char line[200];
     unsigned long long first, second;
@@ -171,7 +161,7 @@ TEST(test_keys_that_look_the_same_have_numbers_of_their_own)
 
 TEST(test_an_argument_that_is_no_key_is_none)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     run(client, "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n extra");
     run(client, "SCRIPT LOAD \"return redis.call('DEL', KEYS[1])\"");
@@ -185,7 +175,7 @@ TEST(test_an_argument_that_is_no_key_is_none)
 
 TEST(test_the_source_of_a_value_is_not_changed)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SADD a 1 2");
     for (int k = 0; k < 64; k++)
@@ -199,7 +189,7 @@ TEST(test_the_source_of_a_value_is_not_changed)
 
 TEST(test_a_key_is_told_in_its_database)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SET a 0");
     run(client, "SELECT 3");
@@ -220,7 +210,7 @@ TEST(test_a_key_is_told_in_its_database)
 
 TEST(test_a_key_that_is_gone_is_told_but_not_one_that_never_was)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *waiting = client_connect(world);
     run(client, "SET a 1");
     run(client, "DEL a");
@@ -236,7 +226,7 @@ TEST(test_a_key_that_is_gone_is_told_but_not_one_that_never_was)
 
 TEST(test_a_write_without_effect_changes_no_key)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SET a 1");
     for (int k = 0; k < 64; k++)
@@ -261,7 +251,7 @@ static void append_set(struct world *world, const char *key)
 
 TEST(test_a_key_that_is_about_to_change_is_told_as_it_is)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     run(client, "SET a 1");
     for (int k = 0; k < 64; k++)
@@ -278,7 +268,7 @@ TEST(test_a_key_that_is_about_to_change_is_told_as_it_is)
 
 TEST(test_only_the_newest_keys_are_told_each_once)
 {
-    struct world *world = begin();
+    struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
     char line[SHOWN_MAX] = "MSET";
     int size = 4;

@@ -1,6 +1,7 @@
 /* refusal_logins_test.c - each check of a login refuses something here: passwords, certificates in place of
  * passwords, and requests to the web port. */
 #include "keyspace/entry/levels.h"
+#include "keyspace/entry/payload.h"
 #include "keyspace/store/database.h"
 #include "support/browser.h"
 #include "support/certificates.h"
@@ -27,7 +28,6 @@ static struct world *begin(const char *password)
     options.password = password;
     options.node.pass = 0x1f;
     struct world *world = world_create_with(&options);
-    world->node->status.level = FL__DATABASES_LEVEL;
     world_wait(world, 200000);
     return world;
 }
@@ -85,7 +85,24 @@ TEST(test_a_user_needs_its_own_current_password_and_must_be_on)
     expect_no_login(world, "AUTH closed other");
     expect_no_login(world, "AUTH near pw");
     expect_part(client_connect(world), "AUTH ann pw", OK);
-    expect(admin, "ACL SETUSER default >new", OK);
+    expect(admin, "ACL SETUSER default >new <secret", OK);
+    expect_no_login(world, "AUTH secret");
+    world_destroy(world);
+}
+
+TEST(test_a_password_in_an_old_entry_replaces_that_of_the_file)
+{
+    /* SHA-256 of "pw". */
+    const struct fl__bytes args[] = {
+        fl__bytes_of("ACL"), fl__bytes_of("SETUSER"), fl__bytes_of("default"),
+        fl__bytes_of("#30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4")};
+    char data[256];
+    struct world *world = begin("secret");
+    fl__payload_command_write(data, args, 4);
+    world->node->old_level = FL__FILE_RULES_LEVEL - 1;
+    node_apply_data(world->node, data, fl__payload_command_size(args, 4), NULL);
+    world->node->old_level = 0;
+    expect_part(client_connect(world), "AUTH pw", OK);
     expect_no_login(world, "AUTH secret");
     world_destroy(world);
 }

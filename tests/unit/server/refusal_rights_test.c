@@ -39,7 +39,6 @@ static bool begins_with(const char *text, const char *start)
 static struct scene begin(void)
 {
     struct scene scene = {.world = world_create()};
-    scene.world->node->status.level = FL__COMMAND_LEVEL_MAX;
     world_wait(scene.world, 200000);
     scene.admin = client_connect(scene.world);
     return scene;
@@ -377,7 +376,7 @@ TEST(test_a_kept_reply_of_a_script_is_not_repeated_to_another_user)
         "ONCE one EVAL \"redis.call('INCR', 'n') return redis.call('GET', 'a')\" 0",
         "MULTI\r\nINCR n\r\nEVAL \"return redis.call('GET', 'a')\" 0\r\nONCE two EXEC"};
     const struct scene scene = begin();
-    scene.world->node->status.level = FL__ONCE_OWNER_LEVEL;
+    scene.world->node->old_level = FL__ONCE_OWNER_LEVEL; /* The first level at which this holds. */
     world_wait(scene.world, 200000);
     expect(scene.admin, "SET a secret", OK);
     set_user(&scene, "bob on >pw +@all ~a ~n");

@@ -17,7 +17,6 @@ static struct world *create_full(void)
     options.clients_max = 1;
     options.password = "secret";
     struct world *world = world_create_with(&options);
-    world->node->status.level = 8;
     struct fl_io_stream *client = client_connect(world);
     expect(client, "AUTH secret", OK);
     expect(client, "ACL SETUSER app on >app ~* +@all -@admin", OK);

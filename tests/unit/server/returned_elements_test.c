@@ -36,7 +36,6 @@ static struct world *begin_return(const char *push, uint32_t client_count)
 {
     struct world *world = world_create();
     struct fl_io_stream *blocked[4], *producer = client_connect(world);
-    world->node->status.level = FL__DELETIONS_LEVEL;
     world->node->wall_us = world->node->clock_us;
     for (uint32_t k = 0; k < client_count; k++) {
         blocked[k] = client_connect(world);

@@ -12,10 +12,9 @@
 #define SLOW_ONCE "ONCE t EVAL \"redis.call('incr', 'to') for i = 1, 1e6 do end return 7\" 0"
 #define UNCHANGED "; nothing was changed [FL3006]\r\n"
 
-static struct world *begin(uint32_t level, struct fl_io_stream **client)
+static struct world *begin(struct fl_io_stream **client)
 {
     struct world *world = world_create();
-    world->node->status.level = level;
     world_wait(world, 200000);
     *client = client_connect(world);
     expect(*client, "MSET from 100 to 0", OK);
@@ -49,7 +48,7 @@ TEST(test_a_script_that_exceeds_a_limit_changes_nothing)
         "redis.pcall('publish', string.rep('k', 65537), 1)",
     };
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL, &client);
+    struct world *world = begin(&client);
     char line[256];
     expect(client, "CONFIG SET script-time-limit 5", OK);
     for (size_t k = 0; k < sizeof endings / sizeof *endings; k++) {
@@ -64,7 +63,7 @@ TEST(test_a_script_that_exceeds_a_limit_changes_nothing)
 TEST(test_errors_that_redis_has_keep_the_writes_before_them)
 {
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL, &client);
+    struct world *world = begin(&client);
     expect_part(client, "EVAL \"redis.call('decrby', 'from', 10) redis.call('incr', 'set')\" 0", "WRONGTYPE");
     expect_part(client, "EVAL \"redis.call('decrby', 'from', 10) error('no')\" 0", "no");
     queue(client, "DECRBY from 10\r\nINCR set\r\n");
@@ -75,7 +74,8 @@ TEST(test_errors_that_redis_has_keep_the_writes_before_them)
 TEST(test_an_older_entry_keeps_what_it_wrote)
 {
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL - 1, &client);
+    struct world *world = begin(&client);
+    world->node->old_level = FL__LIMITS_LEVEL - 1;
     expect_part(client, "EVAL \"redis.call('decrby', 'from', 10) return " TOO_MUCH_LUA "\" 0", "[FL3006]");
     queue(client, "DECRBY from 10\r\n" TOO_MUCH "\r\n");
     expect_part(client, "EXEC", "*2\r\n:80\r\n-ERR a command, or all commands of a transaction, may go");
@@ -86,7 +86,7 @@ TEST(test_an_older_entry_keeps_what_it_wrote)
 TEST(test_a_read_that_exceeds_a_limit_discards_the_writes_of_its_transaction)
 {
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL, &client);
+    struct world *world = begin(&client);
     queue(client, "DECR from\r\n" TOO_MUCH "\r\nDEL set\r\n");
     expect_discarded(client);
     expect(client, "CONFIG SET script-time-limit 1", OK);
@@ -100,7 +100,7 @@ TEST(test_a_read_that_exceeds_a_limit_discards_the_writes_of_its_transaction)
 TEST(test_it_publishes_nothing_and_wakes_nobody)
 {
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL, &client);
+    struct world *world = begin(&client);
     struct fl_io_stream *subscriber = client_connect(world), *worker = client_connect(world);
     expect(client, "CONFIG SET notify-keyspace-events KEA", OK);
     expect_part(subscriber, "PSUBSCRIBE *", "psubscribe");
@@ -126,7 +126,7 @@ TEST(test_it_publishes_nothing_and_wakes_nobody)
 TEST(test_it_leaves_the_connection_as_it_was)
 {
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL, &client);
+    struct world *world = begin(&client);
     queue(client, "SELECT 1\r\nSADD set x\r\n" TOO_MUCH "\r\n");
     expect_discarded(client);
     queue(client, "CLIENT SETNAME a\r\nSELECT 1\r\nSADD set x\r\nSUBSCRIBE news\r\n" TOO_MUCH "\r\n");
@@ -145,7 +145,7 @@ TEST(test_it_leaves_the_connection_as_it_was)
 TEST(test_it_leaves_users_scripts_and_watches_as_they_were)
 {
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL, &client);
+    struct world *world = begin(&client);
     struct fl_io_stream *ann = client_connect(world);
     expect(client, "ACL SETUSER ann on >pw ~* +@all", OK);
     expect_part(client, "SCRIPT LOAD \"return 1\"", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db");
@@ -162,7 +162,7 @@ TEST(test_it_leaves_users_scripts_and_watches_as_they_were)
 TEST(test_it_leaves_no_token_so_that_it_can_be_sent_again)
 {
     struct fl_io_stream *client;
-    struct world *world = begin(FL__LIMITS_LEVEL, &client);
+    struct world *world = begin(&client);
     expect(client, "CONFIG SET script-time-limit 1", OK);
     expect_part(client, SLOW_ONCE, UNCHANGED);
     expect(client, "CONFIG SET script-time-limit 2000", OK);

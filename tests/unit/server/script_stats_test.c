@@ -3,7 +3,6 @@
 #include "support/server_world.h"
 
 #define OK "+OK\r\n"
-#define LEVEL 8
 #define COUNTS(name, calls, rejected, failed)                                                                \
     "cmdstat_" name ":calls=" #calls ",usec=0,usec_per_call=0.00,rejected_calls=" #rejected                  \
     ",failed_calls=" #failed "\r\n"
@@ -17,7 +16,6 @@ static int begin(void **state)
 {
     static struct scene scene;
     scene.world = world_create();
-    scene.world->node->status.level = LEVEL;
     world_wait(scene.world, 200000);
     scene.admin = client_connect(scene.world);
     scene.ann = client_connect(scene.world);
@@ -109,18 +107,11 @@ static void test_the_script_of_another_node_is_not_counted_here(void **state)
     expect_logged(scene, 1, "command", "del");
 }
 
-static void test_rules_about_absent_commands_begin_with_level_8(void **state)
+static void test_a_rule_may_name_a_command_that_only_redis_has(void **state)
 {
-    struct world *world = world_create();
-    (void)state;
-    world->node->status.level = LEVEL - 1;
-    struct fl_io_stream *admin = client_connect(world);
-    expect_part(admin, "ACL SETUSER ann +@all -debug", "fairlead upgrade finish");
-    expect(admin, "ACL SETUSER ann +@all -del", OK);
-    world->node->status.level = LEVEL;
-    expect(admin, "ACL SETUSER ann +@all -DEBUG", OK);
-    expect_part(admin, "ACL LIST", "+@all -debug\r\n");
-    world_destroy(world);
+    const struct scene *scene = *state;
+    expect(scene->admin, "ACL SETUSER bob +@all -DEBUG", OK);
+    expect_part(scene->admin, "ACL LIST", "+@all -debug\r\n");
 }
 
 int main(void)
@@ -132,7 +123,7 @@ int main(void)
         TEST(test_an_error_that_a_script_passes_on_counts_once),
         TEST(test_a_script_beside_a_local_command_counts_once),
         TEST(test_the_script_of_another_node_is_not_counted_here),
-        cmocka_unit_test(test_rules_about_absent_commands_begin_with_level_8),
+        TEST(test_a_rule_may_name_a_command_that_only_redis_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

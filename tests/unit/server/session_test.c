@@ -1,6 +1,5 @@
 /* session_test.c - what a client's connection does: order of replies, partial reads, authentication, HELLO,
  * limits. The engine and the node are the test's own: see support/server_world.h. */
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/database.h"
 #include "server/state/server.h"
 #include "support/server_world.h"
@@ -351,7 +350,6 @@ static void test_select_knows_sixteen_databases(void **state)
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__DATABASES_LEVEL;
     expect(client, "SELECT 0", OK);
     expect(client, "SELECT 15", OK);
     expect(client, "SELECT 16", "-ERR DB index is out of range\r\n");

@@ -1,6 +1,5 @@
 /* sort_test.c - SORT and GEORADIUS in a server: which calls are reads, and the keys that BY and GET read, for
  * ACL rules, expiry and client-side caching. The node is the test's own: see support/server_world.h. */
-#include "keyspace/entry/levels.h"
 #include "support/server_world.h"
 
 #define DENIED(option) "-ERR " option " option of SORT denied due to insufficient ACL permissions.\r\n"
@@ -15,7 +14,6 @@ static int begin(void **state)
 {
     static struct scene scene;
     scene.world = world_create();
-    scene.world->node->status.level = FL__DERIVED_TYPES_LEVEL;
     scene.client = client_connect(scene.world);
     scene.other = client_connect(scene.world);
     expect(scene.other, "RPUSH l 1", ":1\r\n");
@@ -124,23 +122,6 @@ static void test_a_stored_result_wakes_blocked_clients(void **state)
     expect_text(scene->client, "*3\r\n$1\r\nd\r\n$1\r\na\r\n$1\r\n0\r\n");
 }
 
-static void test_new_commands_and_options_are_refused_during_an_upgrade(void **state)
-{
-    (void)state;
-    struct world *world = world_create();
-    struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__DERIVED_TYPES_LEVEL - 1;
-    expect_part(client, "SORT l", "-ERR 'sort' is available when");
-    expect_part(client, "ONCE token PFADD h a", "-ERR 'pfadd' is available when");
-    expect_part(client, "SET k v IFEQ x", "-ERR this option of 'set' is available when");
-    expect_part(client, "ZRANK z m WITHSCORE", "-ERR this option of 'zrank' is available when");
-    assert_int_equal(world->node->proposed, 0);
-    expect(client, "SET ifeq ifeq EX 100", "+OK\r\n");
-    expect(client, "HSCAN h 0 MATCH novalues", "*2\r\n$1\r\n0\r\n*0\r\n");
-    expect(client, "ZRANK z m", "$-1\r\n");
-    world_destroy(world);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -152,7 +133,6 @@ int main(void)
             test_a_pattern_does_not_find_a_key_that_has_expired_by_the_leaders_clock, begin, end),
         cmocka_unit_test_setup_teardown(test_the_keys_of_patterns_are_tracked, begin, end),
         cmocka_unit_test_setup_teardown(test_a_stored_result_wakes_blocked_clients, begin, end),
-        cmocka_unit_test(test_new_commands_and_options_are_refused_during_an_upgrade),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,13 +33,19 @@ static struct scene begin(void)
 {
     struct scene s = {.world = create_world()};
     s.node = s.world->node;
-    s.node->status.level = FL__STREAMS_LEVEL;
     s.client = client_connect(s.world);
     s.reader = client_connect(s.world);
     s.consumer = client_connect(s.world);
     expect(s.client, "XGROUP CREATE s g 0 MKSTREAM", OK);
     s.node->proposed = 0;
     return s;
+}
+
+/* A consumer that begins to wait is announced by an entry. The count of proposals then begins anew. */
+static void expect_announcements(const struct scene *s, uint64_t count)
+{
+    assert_int_equal(s->node->proposed, count);
+    s->node->proposed = 0;
 }
 
 static uint32_t split(const char *line, struct fl__bytes args[16])
@@ -183,6 +189,7 @@ TEST(test_an_xadd_carries_the_first_consumer_of_each_group)
     expect(s.consumer, CONSUME, "");
     expect(second, "XREADGROUP GROUP g d BLOCK 0 STREAMS s >", "");
     expect(other, "XREADGROUP GROUP h e BLOCK 0 STREAMS s >", "");
+    expect_announcements(&s, 3);
     world_wait(s.world, 2 * SECOND);
     assert_int_equal(s.node->proposed, 0);
     s.node->holds_proposals = true;
@@ -204,6 +211,7 @@ TEST(test_entries_of_other_nodes_are_shared_by_count_in_the_order_of_arrival)
     expect(s.consumer, "XREADGROUP GROUP g c COUNT 2 BLOCK 0 STREAMS s >", "");
     expect(s.reader, "XREADGROUP GROUP g d COUNT 1 BLOCK 0 STREAMS s >", "");
     expect(s.client, CONSUME, "");
+    expect_announcements(&s, 2);
     s.node->holds_proposals = true;
     apply_only(&s, "XADD s 1 f v");
     apply_only(&s, "XADD s 2 f v");
@@ -224,6 +232,7 @@ TEST(test_a_consumer_that_comes_too_late_waits_on)
 {
     const struct scene s = begin();
     expect(s.consumer, CONSUME, "");
+    expect_announcements(&s, 1);
     s.node->holds_proposals = true;
     apply_foreign(&s, "XADD s 1 f v");
     apply_foreign(&s, "XREADGROUP GROUP g elsewhere STREAMS s >");
@@ -278,6 +287,7 @@ TEST(test_what_was_delivered_to_a_client_that_has_gone_stays_pending)
 {
     const struct scene s = begin();
     expect(s.consumer, CONSUME, "");
+    expect_announcements(&s, 1);
     s.node->holds_proposals = true;
     apply_foreign(&s, "XADD s 1 f v");
     client_reset(s.consumer);
@@ -301,9 +311,9 @@ TEST(test_an_entry_below_the_level_of_streams_serves_no_consumer)
     memcpy(data + size, tick.data, tick.size);
     apply_foreign(&s, "XADD s 1 f v");
     for (uint32_t level = FL__STREAMS_LEVEL - 1; level <= FL__STREAMS_LEVEL; level++) {
-        s.node->status.level = level;
+        s.node->old_level = level;
         node_apply_data(s.node, data, size + tick.size, NULL);
-        s.node->status.level = FL__STREAMS_LEVEL;
+        s.node->old_level = 0;
         expect_part(s.client, "XPENDING s g", level < FL__STREAMS_LEVEL ? "*4\r\n:0\r\n" : "*4\r\n:1\r\n");
     }
     world_destroy(s.world);
@@ -312,7 +322,6 @@ TEST(test_an_entry_below_the_level_of_streams_serves_no_consumer)
 TEST(test_a_blocked_consumer_is_announced_once_a_second_at_most)
 {
     const struct scene s = begin();
-    s.node->status.level = FL__NEWER_STREAMS_LEVEL;
     for (int k = 0; k < 15; k++) {
         expect(s.consumer, "XREADGROUP GROUP g c BLOCK 90 STREAMS s >", "");
         world_wait(s.world, SECOND / 10);
@@ -326,7 +335,6 @@ TEST(test_a_blocked_consumer_is_announced_once_a_second_at_most)
 TEST(test_a_blocked_claim_takes_an_entry_when_it_has_become_idle)
 {
     const struct scene s = begin();
-    s.node->status.level = FL__NEWER_STREAMS_LEVEL;
     expect(s.consumer, "XREADGROUP GROUP g d BLOCK 0 CLAIM 3000 STREAMS s >", "");
     apply_only(&s, "XADD s 1 f v");
     apply_foreign(&s, "XREADGROUP GROUP g c STREAMS s >");
@@ -344,7 +352,6 @@ TEST(test_a_blocked_claim_takes_an_entry_when_it_has_become_idle)
 TEST(test_a_blocked_claim_is_not_delayed_by_an_entry_that_was_applied_late)
 {
     const struct scene s = begin();
-    s.node->status.level = FL__NEWER_STREAMS_LEVEL;
     expect(s.consumer, "XREADGROUP GROUP g d BLOCK 0 CLAIM 3000 STREAMS s >", "");
     world_wait(s.world, 2 * SECOND); /* The log's clock stands still: the next entries are this old. */
     apply_only(&s, "XADD s 1 f v");
@@ -359,7 +366,6 @@ TEST(test_a_blocked_claim_is_not_delayed_by_an_entry_that_was_applied_late)
 TEST(test_a_blocked_claim_corrects_an_estimate_of_the_logs_clock_that_is_ahead)
 {
     const struct scene s = begin();
-    s.node->status.level = FL__NEWER_STREAMS_LEVEL;
     expect(s.consumer, "XREADGROUP GROUP g d BLOCK 0 CLAIM 3000 STREAMS s >", "");
     world_wait(s.world, 10 * SECOND);
     const uint64_t proposed = s.node->proposed;
@@ -393,7 +399,7 @@ TEST(test_time_outs_and_unblock_end_the_waiting)
         expect_part(s.client, line, ":1\r\n");
         expect_text(s.reader, k % 2 ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : NOTHING);
     }
-    assert_int_equal(s.node->proposed, 0);
+    expect_announcements(&s, 1);
     world_destroy(s.world);
 }
 
@@ -564,7 +570,7 @@ TEST(test_an_older_state_neither_serves_nor_refuses_them)
                                        .time_us = s.node->clock_us,
                                        .data = old->data,
                                        .size = old->size,
-                                       .level = FL__STREAMS_LEVEL};
+                                       .level = s.node->status.level};
         s.node->machine.apply(s.node->machine.state, &entry, NULL);
         world_wait(s.world, SECOND / 2);
     }
@@ -581,7 +587,6 @@ TEST(test_an_older_state_neither_serves_nor_refuses_them)
 static struct scene begin_with_feed(void)
 {
     const struct scene s = begin();
-    s.node->status.level = FL__FEEDS_LEVEL;
     apply_foreign(&s, "FEED CREATE f PREFIX k MAXSIZE 100");
     apply_foreign(&s, "XGROUP CREATE f g $");
     return s;
@@ -605,6 +610,7 @@ TEST(test_readers_of_a_feed_get_its_records_at_once)
 {
     const struct scene s = begin_with_feed();
     block_on_feed(&s);
+    expect_announcements(&s, 1);
     assert_true(s.node->listens);
     apply_foreign(&s, "SET other 1");
     apply_foreign(&s, "XTRIM f MAXLEN 0");

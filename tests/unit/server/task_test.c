@@ -33,7 +33,6 @@ static struct scene begin(void)
 {
     struct scene scene = {.world = world_create()};
     scene.node = scene.world->node;
-    scene.node->status.level = 8;
     scene.task = &scene.world->server->task;
     scene.slow = client_connect(scene.world);
     scene.other = client_connect(scene.world);

@@ -1,6 +1,5 @@
 /* tracking_test.c - client-side caching: order, limits, rights, and nodes that miss changes.
  * tests/process/redis_tracking.mjs compares the replies and the messages with those of Redis. */
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "server/replica/task_pause.h"
 #include "server/state/server.h"
@@ -29,7 +28,6 @@ static struct scene begin(const char *options)
 {
     struct scene scene = {.world = world_create()};
     char line[128];
-    scene.world->node->status.level = FL__COMMAND_LEVEL_MAX;
     world_wait(scene.world, 200000);
     scene.cache = client_connect(scene.world);
     scene.other = client_connect(scene.world);

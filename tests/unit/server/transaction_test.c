@@ -1,5 +1,4 @@
 /* transaction_test.c - MULTI, EXEC, DISCARD: one entry, all or nothing, and what has no place in an entry. */
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/database.h"
 #include "support/server_world.h"
 
@@ -109,7 +108,6 @@ static void test_a_watched_key_is_one_of_its_database(void **state)
     (void)state;
     struct world *world = world_create();
     struct fl_io_stream *client = client_connect(world), *other = client_connect(world);
-    world->node->status.level = FL__DATABASES_LEVEL;
     client_send(client, "SELECT 1\r\nWATCH k\r\nSELECT 0\r\n");
     expect_text(client, OK OK OK);
     expect(other, "SET k 0", OK);

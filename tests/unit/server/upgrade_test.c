@@ -1,10 +1,6 @@
 /* upgrade_test.c - FAIRLEAD UPGRADE: what a client hears of an upgrade. The node is the test's own: see
  * support/server_world.h. What a real one answers is in node_level_test.c. */
 #include "keyspace/entry/levels.h"
-#include "keyspace/store/database.h"
-#include "keyspace/store/type.h"
-#include "server/state/loading.h"
-#include "server/state/server.h"
 #include "support/server_world.h"
 #include "support/test.h"
 
@@ -41,65 +37,62 @@ TEST(test_what_is_in_the_way_is_an_error)
 #define NOT_YET                                                                                              \
     " is available when all nodes have this version, and the upgrade is complete: "                          \
     "fairlead upgrade finish; not done [FL3042]\r\n"
-#define NOT_YET_OF_MANY                                                                                      \
-    " are available when all nodes have this version, and the upgrade is complete: "                         \
-    "fairlead upgrade finish; not done [FL3042]\r\n"
 
-TEST(test_what_some_nodes_may_not_know_begins_with_its_level)
+TEST(test_a_command_above_the_floor_begins_with_its_level)
 {
-    struct world *world = world_create();
+    struct fl_server_options options;
+    world_options(&options);
+    struct world *world = world_create_with_floor(&options, FL__NEWER_COMMANDS_LEVEL - 1);
     struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__TYPES_LEVEL - 1;
-    assert_string_equal(ask(client, "HSET h a 1\r\n"), "-ERR 'hset'" NOT_YET);
-    assert_string_equal(ask(client, "scard s\r\n"), "-ERR 'scard'" NOT_YET);
-    assert_string_equal(ask(client, "ONCE token SADD s 1\r\n"), "-ERR 'sadd'" NOT_YET);
-    assert_string_equal(ask(client, "MULTI\r\n"), "+OK\r\n");
-    assert_string_equal(ask(client, "HGET h a\r\n"), "-ERR 'hget'" NOT_YET);
-    assert_string_equal(ask(client, "EXEC\r\n"),
-                        "-EXECABORT Transaction discarded because of previous errors.\r\n");
-    world->node->status.level = FL__TYPES_LEVEL;
-    assert_string_equal(ask(client, "HSET h a 1\r\n"), ":1\r\n");
-    assert_string_equal(ask(client, "HGET h a\r\n"), "$1\r\n1\r\n");
+    expect(client, "PFADD h a", "-ERR 'pfadd'" NOT_YET);
+    expect(client, "sort l", "-ERR 'sort'" NOT_YET);
+    expect(client, "ONCE token PFADD h a", "-ERR 'pfadd'" NOT_YET);
+    expect(client, "SET k v IFEQ x", "-ERR this option of 'set'" NOT_YET);
+    expect(client, "ZRANK z m WITHSCORE", "-ERR this option of 'zrank'" NOT_YET);
+    expect(client, "MULTI\r\nSET k v", "+OK\r\n+QUEUED\r\n");
+    expect(client, "PFCOUNT h", "-ERR 'pfcount'" NOT_YET);
+    expect(client, "EXEC", "-EXECABORT Transaction discarded because of previous errors.\r\n");
+    assert_int_equal(world->node->proposed, 0);
+
+    expect(client, "SET ifeq ifeq EX 100", "+OK\r\n");
+    expect(client, "HSCAN h 0 MATCH novalues", "*2\r\n$1\r\n0\r\n*0\r\n");
+    expect(client, "ZRANK z m", "$-1\r\n");
+
+    world->node->status.level = FL__NEWER_COMMANDS_LEVEL;
+    expect(client, "PFADD h a", ":1\r\n");
+    expect(client, "SET ifeq v IFEQ ifeq", "+OK\r\n");
     world_destroy(world);
 }
 
-TEST(test_before_the_upgrade_is_complete_there_is_one_database)
+/* Otherwise a cluster of the first release would stay at level 1. */
+TEST(test_a_server_tells_its_node_that_all_members_have_snapshots)
 {
     struct world *world = world_create();
-    struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__DATABASES_LEVEL - 1;
-    assert_string_equal(ask(client, "SELECT 0\r\n"), "+OK\r\n");
-    assert_string_equal(ask(client, "SELECT 3\r\n"), "-ERR databases other than 0" NOT_YET_OF_MANY);
-    assert_string_equal(ask(client, "MULTI\r\n"), "+OK\r\n");
-    assert_string_equal(ask(client, "SELECT 3\r\n"), "-ERR databases other than 0" NOT_YET_OF_MANY);
-    assert_string_equal(ask(client, "SET a 1\r\n"), "+QUEUED\r\n");
-    assert_string_equal(ask(client, "EXEC\r\n"),
-                        "-EXECABORT Transaction discarded because of previous errors.\r\n");
-    assert_string_equal(ask(client, "MULTI\r\n"), "+OK\r\n");
-    assert_string_equal(ask(client, "SELECT 0\r\n"), "+QUEUED\r\n");
-    assert_string_equal(ask(client, "SET a 1\r\n"), "+QUEUED\r\n");
-    world->node->status.level = FL__DATABASES_LEVEL;
-    assert_string_equal(ask(client, "EXEC\r\n"), "*2\r\n+OK\r\n+OK\r\n");
-    assert_string_equal(ask(client, "SELECT 3\r\n"), "+OK\r\n");
-    assert_string_equal(ask(client, "GET a\r\n"), "$-1\r\n");
+    assert_true(world->node->requires_snapshots);
     world_destroy(world);
 }
 
-/* Else a client that selects its database at once could not come back to a node that was started anew. */
-TEST(test_who_asks_a_node_that_has_just_started_waits_for_the_level)
+/* The node keeps a command back until the log has reached the floor. */
+TEST(test_a_command_up_to_the_floor_is_proposed_while_the_log_is_below_it)
 {
-    struct world *world = world_create();
-    struct fl_io_stream *client = client_connect(world);
-    world->node->status.level = FL__DATABASES_LEVEL - 1;
-    world->node->status.ready = world->server->loading->has_loaded = false;
-    world->node->holds_reads = true;
-    client_send(client, "SELECT 3\r\nECHO next\r\n");
-    world_wait(world, 200000);
-    expect_text(client, "");
-    world->node->status.level = FL__DATABASES_LEVEL;
-    world->node->status.ready = true;
-    world->node->holds_reads = false;
-    world_wait(world, 200000);
-    expect_text(client, "+OK\r\n$4\r\nnext\r\n");
-    world_destroy(world);
+    static const char *const calls[][2] = {
+        {"HSET h a 1\r\n", ":1\r\n"},
+        {"ONCE token PFADD h a\r\n", ":1\r\n"},
+        {"BITOP DIFF d a b\r\n", ":0\r\n"},
+        {"ACL SETUSER ann -debug\r\n", "+OK\r\n"},
+        {"CONFIG SET maxmemory-policy allkeys-lru\r\n", "+OK\r\n"},
+    };
+    for (size_t k = 0; k < sizeof calls / sizeof *calls; k++) {
+        struct world *world = world_create();
+        world->node->status.level = FL__LEVEL_FIRST;
+        world->node->holds_proposals = true;
+        struct fl_io_stream *client = client_connect(world);
+        assert_string_equal(ask(client, calls[k][0]), "");
+        assert_int_equal(world->node->proposed, 1);
+        world->node->status.level = FL__LEVEL_FLOOR;
+        node_apply(world->node);
+        world_run(world);
+        assert_string_equal(client_take(client), calls[k][1]);
+        world_destroy(world);
+    }
 }

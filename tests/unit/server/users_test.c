@@ -17,7 +17,6 @@
 static struct world *begin(void)
 {
     struct world *world = world_create();
-    world->node->status.level = FL__ACL_LEVEL;
     world_wait(world, 200000); /* It has seen that its node is ready. */
     return world;
 }
@@ -146,8 +145,8 @@ TEST(test_requirepass_is_a_password_of_the_default_user_and_needs_the_right_to_s
 
 TEST(test_nobody_can_lock_out_everybody)
 {
-    static const char refusal[] = "-ERR nobody could log in and change users any more, on no node and never; "
-                                  "first make another user who can; nothing was changed\r\n";
+    static const char refusal[] = "-ERR this would leave no user who can log in and run ACL SETUSER; "
+                                  "create such a user first; nothing was changed\r\n";
     struct world *world = begin();
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER default off", refusal);
@@ -194,24 +193,10 @@ TEST(test_no_password_is_in_the_log)
     world_destroy(world);
 }
 
-TEST(test_users_begin_with_the_level_that_all_members_know)
-{
-    struct world *world = begin();
-    struct fl_io_stream *admin = client_connect(world);
-    world->node->status.level = FL__ACL_LEVEL - 1;
-    expect(
-        admin, "ACL SETUSER ann on",
-        "-ERR ACL users are available when all nodes have this version, and the upgrade is complete: fairlead upgrade "
-        "finish; not done [FL3042]\r\n");
-    expect(admin, "ACL USERS", "*1\r\n$7\r\ndefault\r\n");
-    world_destroy(world);
-}
-
 /* The node has started, and may have the user in entries that it does not know to be committed yet. */
 TEST(test_a_login_waits_until_the_node_knows_its_users)
 {
     struct world *world = world_create();
-    world->node->status.level = FL__ACL_LEVEL;
     world->node->status.ready = world->server->loading->has_loaded = false;
     struct fl_io_stream *admin = client_connect(world), *ann = client_connect(world);
     world->node->holds_reads = true;
@@ -284,7 +269,6 @@ TEST(test_a_member_may_look_and_nothing_else)
     world_options(&options);
     options.node.pass = 0xabc;
     struct world *world = world_create_with(&options);
-    world->node->status.level = FL__ACL_LEVEL;
     world_wait(world, 200000);
     struct fl_io_stream *admin = client_connect(world);
     expect(admin, "ACL SETUSER ann on >pw +@all", OK);
@@ -322,7 +306,6 @@ static void send_large(struct fl_io_stream *client)
 TEST(test_who_is_refused_while_it_waits_for_room_holds_up_nobody)
 {
     struct world *world = world_create();
-    world->node->status.level = FL__ACL_LEVEL;
     struct fl_io_stream *refused = client_connect(world), *other = client_connect(world),
                         *client = client_connect(world);
     expect(client, "ACL SETUSER ann on nopass ~* +@all", "+OK\r\n");
