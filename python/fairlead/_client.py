@@ -22,7 +22,7 @@ from ._memory import Memory
 from ._proxy import make_proxy
 from ._socket import (CHUNK_SIZE, ERRORS, HELLO, LOCAL_READ, MAGIC, READ, REPLY, REQUEST, REQUEST_SIZE_MAX, STATUS,
                       WRITE, Socket, decode_error, resolve, until_ready)
-from ._waiting import NO_LIMIT_US, Status, status_of, to_microseconds
+from ._waiting import NO_LIMIT_US, Status, to_microseconds
 
 T = TypeVar("T")
 Wait = tuple[Socket | None, bool, float]  # The socket or a mere pause, whether to send, and the longest wait.
@@ -185,4 +185,5 @@ def status(proxy: object, timeout: float | None = 1.0) -> Status:
         return Status(change=1, term=1, leader="memory", is_leader=True, is_ready=True, is_removed=False)
     if not isinstance(client, Client):
         raise TypeError("status() takes the result of fairlead.connect(). A Replica has its own method status()")
-    return status_of(_codec.decode(client._run(STATUS, b"", to_microseconds("timeout", timeout))[0]))
+    fields = _codec.decode(client._run(STATUS, b"", to_microseconds("timeout", timeout))[0])
+    return Status(*fields[:len(Status._fields)])  # A member of the next release may send more.

@@ -5,7 +5,7 @@ from . import _native
 from ._classes import Classes
 
 NEWEST = 3  # The format for bytes that no other member gets.
-_BEGINS = {2: (16, "0.9.0"), 3: (17, "0.10.0")}  # The level and the release of each format.
+_BEGINS = {2: 16, 3: 17}  # The level of each format.
 # For each format. A state may hold the deepest argument, so it may be twice as deep.
 DEPTH_MAX = {1: 64, 2: _native.DEPTH_MAX // 2, 3: _native.DEPTH_MAX // 2}
 BUILT_IN = Classes()
@@ -24,11 +24,12 @@ class Encoded(NamedTuple):
 
 
 def format_at(level: int) -> int:
-    return 3 if level >= _BEGINS[3][0] else 2 if level >= _BEGINS[2][0] else 1
+    return 3 if level >= _BEGINS[3] else 2 if level >= _BEGINS[2] else 1
 
 
 def needs_level(form: int) -> str:
-    return "needs level {}. The cluster reaches that when all members run Fairlead {} or later".format(*_BEGINS[form])
+    """Only the replay of an old log, and a snapshot at one of its markers, can lack a format."""
+    return f"needs level {_BEGINS[form]}, which the cluster had not reached at that entry"
 
 
 def _describe(path: list[tuple[Any, Any]], name: str, names: tuple[str, ...]) -> str:
@@ -99,10 +100,8 @@ def encode_call(name: str, since: int, args: tuple[object, ...], kwargs: dict[st
                 classes: Classes = BUILT_IN) -> bytes:
     """A command has format 1, and is [the method's name, its `since`, [arguments], {keyword arguments}].
 
-    If it needs format 2, it is wrapped as [name, 2**32 + since, [its bytes], {}]. Version 0.8.0 refuses that as the
-    call of a later version, and so does Machine below level 16. So the caller need not know the level.
-    With format 3, the number is 2**32 * (since + 2) - 1. Version 0.9.0 reads its low 32 bits, and refuses it alike.
-    The notes of _field_notes.py may follow the bytes in their list. Version 0.9.0 ignores them.
+    If it needs format 2, it is wrapped as [name, 2**32 + since, [its bytes], {}]. With format 3, the number is
+    2**32 * (since + 2) - 1. The notes of _field_notes.py may follow the bytes in their list.
     """
     call, form = [name, since, list(args), kwargs], 1
     try:

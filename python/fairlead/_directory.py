@@ -1,4 +1,4 @@
-"""Tells whether another process uses a data directory.
+"""Tells whether another process uses a data directory, and whether an old release was the last to use it.
 
 The library locks the directory when the replica opens. The package must read its own file there earlier, and a
 predecessor may write that file until it has stopped. So the package reads only once both locks are free.
@@ -10,7 +10,8 @@ from pathlib import Path
 
 from ._errors import OpenError
 
-LOCK_FILES = ("lock-process", "lock")  # See src/host/common/directory.h.
+CLAIM_FILE = "lock-process"  # See src/host/common/directory.h.
+LOCK_FILES = (CLAIM_FILE, "lock")
 # As in the library: the kernel keeps the locks of a killed process until its last writes are done.
 TRIES, PAUSE_S = 40, 0.01
 
@@ -38,3 +39,14 @@ def check_free(directory: Path, remedy: str) -> None:
         time.sleep(PAUSE_S)
     raise OpenError(f"the data directory {directory} is in use by another process\n"
                     f"  do     stop that one first, or choose another directory{remedy}", "FL_ELOCKED")
+
+
+def is_of_old_release(directory: Path, application: str) -> bool:
+    """Whether a member of this application has run here, but only with releases that do not know level 18.
+
+    Each release with that level creates CLAIM_FILE when it opens the directory, so the answer is true only once. The
+    node's level would not do: a leader raises it at once, and a new member also begins with the old entries.
+    """
+    is_own = os.path.exists(directory / f"identity-of-{application}")
+    has_run = os.path.exists(directory / "crashes")  # A directory that was just restored from a backup lacks it.
+    return is_own and has_run and not os.path.exists(directory / CLAIM_FILE)

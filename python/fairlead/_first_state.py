@@ -2,7 +2,7 @@
 
 A restart replays the log. If __init__() or its arguments have changed meanwhile, that replay would give old writes
 another effect. So it begins from the recorded values. A cluster that begins at level 18 needs no such file until an
-attribute is added: see _initial_values.py. Release 0.10.0 reads and writes the same file.
+attribute is added: see _initial_values.py.
 """
 import os
 import threading

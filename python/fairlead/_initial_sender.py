@@ -8,12 +8,11 @@ import contextlib
 
 from . import _native
 from ._errors import Error
-from ._initial_values import LEVEL, InitialValues
-from ._outcomes import NONE
+from ._initial_values import InitialValues
 from ._waiting import NO_LIMIT_US, Connection
 
 STARTING_PAUSE_MS = 100  # Between two looks at a member that is not ready.
-WAITING_PAUSE_MS = 1000  # Between two looks at the level, and between two attempts.
+WAITING_PAUSE_MS = 1000  # Between two attempts.
 IDLE_PAUSE_MS = 60000
 
 
@@ -25,21 +24,10 @@ class Sender:
         self._values = values
         self._inbox, _ = _native.create_inbox(False)
         self._is_sent = False  # The outcome has not been taken from the inbox.
-        self._level: int | None = None  # Of the cluster, when this member was last up to date.
-
-    def _is_below_level(self) -> bool:
-        return self._level is not None and self._level < LEVEL
-
-    def _note_level(self, level: int) -> None:
-        self._level = level
-        if level < LEVEL:
-            self._values.note_serving_below_level()
 
     def _take_outcome(self) -> None:
-        for _, code, result in _native.take(self._inbox, 0):
+        if _native.take(self._inbox, 0):
             self._is_sent = False
-            if code == 0 and result != NONE:  # Only a member below the level refuses the command.
-                self._note_level(LEVEL - 1)
 
     def _send(self) -> None:
         """The command has no timeout, so that it cannot expire while a later write goes on."""
@@ -49,8 +37,7 @@ class Sender:
             self._is_sent = code == 0
 
     def before_write(self) -> None:
-        """A write does not wait until the level is known. Below level 18 the command is harmless."""
-        if self._values.can_send and not self._is_below_level():
+        if self._values.can_send:
             self._take_outcome()
             if self._values.can_send:  # The outcome may have arrived just now.
                 self._send()
@@ -67,10 +54,6 @@ class Sender:
 
     def _look_while_ready(self, is_leader: bool) -> int:
         values = self._values
-        if self._level is None or self._is_below_level():
-            self._note_level(self._connection.level())
-        if self._is_below_level():
-            return WAITING_PAUSE_MS
         holds_timer = values.is_timer_waiting and values.can_send
         if values.is_overdue or (holds_timer and is_leader):
             self._send()

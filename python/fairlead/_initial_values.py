@@ -10,14 +10,14 @@ members. _initial_sender.py puts that command before the first write or timer th
     I3  Whenever a write is applied with an unlogged value, the file of _first_state.py records that value. So a
         restart need not stop as in I2.
     I4  An unlogged attribute is *old* if a write below level 18 may have used it. Only an *original* member knows its
-        value: a member that has the file, or that has served below level 18. So only an original member's command
-        counts for an old attribute, and an original member keeps its own value.
+        value: a member that has the file. So only an original member's command counts for an old attribute, and an
+        original member keeps its own value. A directory of a release without level 18 gets the file when it opens.
     I5  A member *keeps* the logged values of attributes that its class lacks, whether it has got them from a command or
         from a snapshot. So a later build with such an attribute gets the same value from any snapshot as from a replay.
     I6  A logged value does not count for a build that lacks one of its classes. That build uses the name for another
         purpose.
 
-The command is a call of _codec.py. Its `since` is so high that members below level 18 refuse it, without any effect:
+The command is a call of _codec.py. Its `since` is so high that it is refused in an entry below level 18:
 
     ["initial values", 2**32 - 1, [a snapshot of the initial state, its attributes, whether its sender is original], {}]
 
@@ -60,7 +60,6 @@ class InitialValues:
         self._first = state.save(_codec.NEWEST)  # The state with which this member's replay begins.
         self._file: FirstState | None = None
         self._corrected = Names()  # `_first` has got their values from the log, by I2.
-        self._has_served_below_level = False
         self._reported = Names()  # A warning has named these attributes.
         self.size_max = len(self._first)  # Larger initial values cannot be logged.
         self.on_change: Callable[[], None] = lambda: None  # The sender may have to act.
@@ -82,10 +81,12 @@ class InitialValues:
         self.written_level = NO_LEVEL  # A write at another level must call note_write().
         self.is_timer_waiting = False
 
-    def open_file(self, directory: Path, size_max: int) -> list[str]:
-        """Before the replica opens. Returns the warnings to log once it has."""
+    def open_file(self, directory: Path, size_max: int, is_original: bool = False) -> list[str]:
+        """Before the replica opens. Returns the warnings to log once it has. With `is_original`, it writes the file."""
         self._file = FirstState(directory, self._state)
         self._first, self.size_max = self._file.data, size_max
+        if is_original:
+            self._file.record(self._first, self._log.warning)
         names = self._state.initial_names
         self._begin(unlogged=names, old=Names(), replaceable=names, kept=[])
         warnings = [self._file.warning] if self._file.warning else []
@@ -99,7 +100,7 @@ class InitialValues:
 
     @property
     def is_original(self) -> bool:
-        return self._has_served_below_level or self._file is not None and self._file.has_values
+        return self._file is not None and self._file.has_values
 
     def _sendable(self) -> Names:
         if len(self._first) > self.size_max:
@@ -129,12 +130,6 @@ class InitialValues:
             self.is_timer_waiting = True
             self.on_change()
         return True
-
-    def note_serving_below_level(self) -> None:
-        """This member is up to date, and the cluster is below level 18. So its values are as good as any member's."""
-        self._has_served_below_level = True
-        if self._old:
-            self._record()
 
     # Writes
 

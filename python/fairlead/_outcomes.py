@@ -7,7 +7,7 @@ The bytes are one letter, and a value of _codec.py:
     E  an exception: module and name of its class, its text, its arguments, its attributes, and its traceback's lines.
        From 0.9.0 on also module and name of the class and of each base, and the outcomes within an ExceptionGroup.
        In these, an empty module is that of the replicated class, which may be `__main__` in only one process.
-       These have at most format 2, for clients of 0.9.0. If format 3 may keep more, the whole outcome follows in that.
+       Releases 0.10.0 and 0.11.0 may append a ninth item, which is the whole outcome, and replaces the others.
     N  why the returned value cannot be delivered
     R  why the call was refused
 """
@@ -91,16 +91,13 @@ def _parts_of(error: BaseException, classes: Classes, form: int) -> list[object]
         args = tuple(map(supported, _builtin_base(kind).__reduce__(error)[1]))  # Only this has an OSError's file.
         slots = {name: value for name in _slots_of(kind) if (value := getattr(error, name, None)) is not None}
         attributes = {name: supported(value) for name, value in (slots | vars(error)).items()}
-        inner = [b"E" + _codec.encode(_parts_of(one, classes, form), "", classes, form)
-                 for one in error.exceptions] if isinstance(error, BaseExceptionGroup) else []
+        if isinstance(error, BaseExceptionGroup):
+            inner = [of_exception(one, classes, form) for one in error.exceptions]
     return [kind.__module__, kind.__qualname__, text, args, attributes, lines, list(bases), inner]
 
 
 def of_exception(error: BaseException, classes: Classes, form: int) -> bytes:
-    data = b"E" + _codec.encode(parts := _parts_of(error, classes, form), "", classes, form)
-    if form > 2 and (parts[-1] or not _native.encode(parts, classes, 2, _codec.DEPTH_MAX[2], 0, [])):
-        return b"E" + _codec.encode([*_parts_of(error, classes, 2), data], "", classes)
-    return data
+    return b"E" + _codec.encode(_parts_of(error, classes, form), "", classes, form)
 
 
 def summarize(name: str, error: BaseException) -> str:

@@ -263,7 +263,7 @@ class Server:
                                    f"{data[:100].decode(errors='replace')!r}. Pass its class, or its `application`, "
                                    "to connect()", "FL_ECLUSTER")
         elif kind == STATUS:
-            result = _codec.encode([*(status := self._connection.status()), status.is_standing_by], "")
+            result = _codec.encode(list(self._connection.status()), "")
         elif kind == WRITE:
             self._check_call(data, False)
             result = await self._connection.write_async(data, timeout_us)

@@ -25,7 +25,7 @@ HELLO, WRITE, READ, LOCAL_READ, STATUS = range(5)
 ERRORS = (RefusedError, UnknownOutcomeError, NoResultError, WaitTimeoutError)
 REQUEST_SIZE_MAX = 64 << 20
 CHUNK_SIZE = 64 << 10
-PATH_SIZE_MAX = 100  # Linux allows 107 bytes, but clients of version 0.9.0 accept only 100.
+PATH_SIZE_MAX = 107  # The limit of Linux.
 
 
 class Socket(_socket.socket):

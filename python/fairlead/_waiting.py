@@ -5,8 +5,8 @@ import math
 import threading
 import time
 import weakref
-from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Callable
+from typing import NamedTuple
 
 from . import _native
 from ._errors import Error, error_for
@@ -20,28 +20,15 @@ TICKET_SIZE = 8
 _tickets = itertools.count()
 
 
-class _StatusTuple(NamedTuple):
-    """Programs for version 0.9.0 may unpack these six, so later fields are only attributes."""
+class Status(NamedTuple):
+    """What a member believes. Leading is no lock: a leader that was paused still believes that it leads."""
     change: int  # Rises whenever another field changes.
     term: int
     leader: str | None  # Its name. None: no leader is known.
     is_leader: bool  # This member leads, and is ready.
     is_ready: bool  # Its state was recently current, and no method is stuck.
     is_removed: bool
-
-
-class Status(_StatusTuple):
-    """What a member believes. Leading is no lock: a leader that was paused still believes that it leads."""
-    is_standing_by = False  # Its build waits only for a majority, so a rollout may restart the next member.
-
-    def __repr__(self) -> str:
-        return f"{super().__repr__()[:-1]}, is_standing_by={self.is_standing_by!r})"
-
-
-def status_of(fields: Sequence[Any]) -> Status:
-    status = Status(*fields[:6])
-    status.is_standing_by = fields[6]
-    return status
+    is_standing_by: bool = False  # Its build waits only for a majority, so a rollout may restart the next member.
 
 
 def to_microseconds(name: str, seconds: float | None) -> int:
@@ -113,14 +100,7 @@ class Connection:
         code, fields = _native.watch_status(self.handle(), seen)
         if code:
             raise error_for(code)
-        return status_of(fields)
-
-    def level(self) -> int:
-        """What the cluster's next entry has at least."""
-        code, level = _native.level(self.handle())
-        if code:
-            raise error_for(code)
-        return level
+        return Status(*fields)
 
     def _explain(self, error: Error) -> Error:
         """The library has no code of its own for a call that has waited on a standby."""

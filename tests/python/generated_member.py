@@ -1,20 +1,16 @@
 """Drives the package's Machine as the C library does, without a cluster. See test_generated.py.
 
-No other file of the generator knows the package's internals. This file also works with the package of 0.10.0, so that
-generated_table.py can compare the releases.
+No other file of the generator knows the package's internals.
 """
 import logging
 import sys
 
-import fairlead
 from fairlead import _codec, _outcomes
-from fairlead._first_state import FirstState
 from fairlead._machine import Machine
 from fairlead._waiting import NO_LIMIT_US, TICKET_SIZE, OpenRead
 from generated_oracle import READ, TIMER, Step
 
-IS_0_10 = fairlead.__version__ == "0.10.0"
-LEVEL = 17 if IS_0_10 else 18
+LEVEL = 18
 TICKET = bytes(TICKET_SIZE)
 SAVE_TRIAL = 3  # FL_SAVE_TRIAL.
 
@@ -30,9 +26,7 @@ class Member(logging.Handler):
         logger.addHandler(self)
         self._machine = Machine(cls, logger)
         self._machine.reads[TICKET] = object.__new__(OpenRead)
-        if directory and IS_0_10:
-            self._machine.first_state = FirstState(directory, self._machine.state)
-        elif directory:
+        if directory:
             self._machine.initial_values.open_file(directory, sys.maxsize)
 
     def emit(self, record):
@@ -63,7 +57,7 @@ class Member(logging.Handler):
         command = None if step.method == TIMER else _codec.encode_call(step.method, 1, step.args, {})
         if step.method == READ:
             return self._deliver(self._machine.query([(TICKET + command, 0)], self._entry(step)))
-        if not IS_0_10 and self._machine.initial_values.can_send:  # The package sends them before a write or a timer.
+        if self._machine.initial_values.can_send:  # The package sends them before a write or a timer.
             self._apply(Step(step.second, "initial values"), self._machine.initial_values.command())
         return self._apply(step, command)
 
@@ -74,8 +68,8 @@ class Member(logging.Handler):
         """Applies another member's log. Returns False if the library would notice a difference in an entry."""
         for step, command in log:
             answer = self._apply(step, command)
-            # From level 18 on, a timer's entry has the leader's deadline, and each member compares its own with that.
-            has_other_deadline = LEVEL >= 18 and step.method == TIMER and answer != step.deadline
+            # A timer's entry has the leader's deadline, and each member compares its own with that.
+            has_other_deadline = step.method == TIMER and answer != step.deadline
             has_failed = isinstance(answer, str)
             if has_other_deadline or has_failed:
                 return False
@@ -100,8 +94,6 @@ class Member(logging.Handler):
 
         None: it leaves nothing."""
         snapshot = self.save()
-        if IS_0_10:
-            return None if snapshot is None else (snapshot, self._machine.checksum)
         return (snapshot, self._machine.fingerprint) if snapshot or self._machine.fingerprint else None
 
     def _has_fingerprint(self, expected):
@@ -110,8 +102,6 @@ class Member(logging.Handler):
 
     def try_build(self, log, checkpoint):
         """Follows src/host/release/trial.c. Returns "passes", "switches" or "no verdict"."""
-        if IS_0_10:
-            return self._try_build_by_checksum(log, checkpoint)
         machine, (snapshot, reference_fingerprint) = self._machine, checkpoint
         if not self.replay(log):
             return "switches"
@@ -124,26 +114,5 @@ class Member(logging.Handler):
         is_proven = self._has_fingerprint(replayed_fingerprint)
         has_verdict, _ = machine.trial(True)
         if is_proven:
-            return "passes"
-        return "switches" if has_verdict else "no verdict"
-
-    def _try_build_by_checksum(self, log, checkpoint):
-        machine, (snapshot, reference_checksum) = self._machine, checkpoint
-        if not machine.state.checksum_format:
-            return "no verdict"
-        if not self.replay(log):
-            return "switches"
-        if self.save() is None:
-            return "no verdict"
-        replayed_checksum = machine.checksum
-        if replayed_checksum == reference_checksum:
-            return "passes"
-        machine.trial(False)
-        if not self.load(snapshot):
-            return "switches"
-        if self.save() is None:
-            return "no verdict"
-        has_verdict, _ = machine.trial(True)
-        if machine.checksum == replayed_checksum:
             return "passes"
         return "switches" if has_verdict else "no verdict"

@@ -10,12 +10,13 @@ An earlier build of this program, with PRICE = 10 and FEE = 5, placed the first 
 Each order refers to its customer, who lists it, and a timer ships it. For each line of input, the program prints the
 costs of the orders, and the number of those that are not shipped. The line "order" first places an order."""
 import dataclasses
+import os
 import sys
 
 import fairlead
 
 PRICE = 12
-FEE = 1
+FEE = 2 if "OTHER_INITIAL_VALUES" in os.environ else 1
 
 
 @dataclasses.dataclass(eq=False)

@@ -8,6 +8,7 @@ import dataclasses
 import datetime
 import decimal
 import enum
+import os
 import sys
 import uuid
 
@@ -33,6 +34,8 @@ class Shop:
         self.orders: list[Order] = []
         self.last: collections.deque[Order] = collections.deque(maxlen=3)
         self.counts: collections.Counter[str] = collections.Counter()
+        if "OTHER_INITIAL_VALUES" in os.environ:
+            self.counts["other"] = 1
 
     @fairlead.write
     def add(self, price: decimal.Decimal, seconds: float = 0.01) -> None:

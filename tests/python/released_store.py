@@ -4,6 +4,7 @@
 It takes the arguments and the commands of examples/replica_kv.c, but stores value(K) under the key keyK."""
 import functools
 import operator
+import os
 import sys
 from typing import Any
 
@@ -18,7 +19,8 @@ class Store:
     def __init__(self) -> None:
         self.data: dict[str, Any] = {}
         self.same = self.data  # A snapshot must keep both references to one object.
-        self.draws: list[float] = []  # A replay must draw the same numbers.
+        # A replay must draw the same numbers.
+        self.draws: list[float] = [1.0] if "OTHER_INITIAL_VALUES" in os.environ else []
 
     @fairlead.write
     def set(self, key: str, item: Any = None) -> None:

@@ -22,7 +22,7 @@ QUICK = {"election_timeout": 0.3, "bootstrap_delay": 0.05, "timeout": PATIENCE}
 
 
 def examples_of(release, scratch):
-    """The folder with the Python examples of "today", or of a release such as "0.9.0", which is unpacked in scratch."""
+    """The folder with the Python examples of "today", or of the previous release, which is unpacked in scratch."""
     if release == "today":
         return ROOT / "examples/python"
     name = f"api-{release.split('.')[1]}"

@@ -236,13 +236,13 @@ def test_a_read_adds_no_key_to_a_defaultdict():
         _codec.encode(collections.defaultdict(lambda: copy.copy(1)), "")
 
 
-def test_below_level_16_nothing_gets_a_format_that_0_8_0_cannot_read(caplog):
+def test_entries_and_snapshots_below_level_16_have_only_format_1(caplog):
     job = record("name")
     machine = Machine(holder(job), level=15)
     with pytest.raises(fairlead.RefusedError, match="needs level 16"):
         machine.write("run", "self.data.append(args)", job("a"))
     name, since, args, _ = _codec.decode(_codec.encode_call("run", 1, (job("a"),), {}, machine.classes))
-    assert (name, type(args[0])) == ("run", bytes) and since > 2**32  # Version 0.8.0 refuses it too.
+    assert (name, type(args[0])) == ("run", bytes) and since > 2**32
     with pytest.raises(fairlead.NoResultError, match="its result has a type that needs level 16"):
         machine.write("run", "collections.deque()")
     machine.write("run", "self.data.extend(['text'] * 2)")

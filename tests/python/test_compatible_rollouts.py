@@ -1,4 +1,4 @@
-"""Releases that keep the logic: those that the manual of 0.9.0 allows, and upgrades of Fairlead itself.
+"""Releases that keep the logic: those that the manual allows, and upgrades of Fairlead itself.
 
 None of them may make a member stand by, or a call fail, until a test also changes the price."""
 import os
@@ -13,7 +13,7 @@ from shops import CTRL_C, IS_LONG, KILL, Edits, Shops, after, attribute, in_clas
 from support import ROOT
 
 PORT = 24400
-COMMIT_0_9_0, COMMIT_0_10_0 = "8bb71382", "8d403d04"
+PREVIOUS_RELEASE, PREVIOUS_COMMIT = "0.11.0", "7643f628"
 
 
 class Change(NamedTuple):
@@ -161,21 +161,13 @@ def test_a_branch_on_the_lowest_version_changes_a_price_without_a_standby(shops:
     shops.check(10, 12)
 
 
-def build_package(version: str, commit: str) -> Path:
-    if subprocess.run(["git", "cat-file", "-e", commit], cwd=ROOT).returncode:
-        pytest.skip(f"version {version} is not in Git's history here")
-    command = [ROOT / "tools/build-commit", os.environ.get("FL_BUILD", ROOT / "build"), commit, "fairlead_python"]
+@pytest.fixture(scope="module")
+def previous_package() -> Path:
+    if subprocess.run(["git", "cat-file", "-e", PREVIOUS_COMMIT], cwd=ROOT).returncode:
+        pytest.skip(f"version {PREVIOUS_RELEASE} is not in Git's history here")
+    command = [ROOT / "tools/build-commit", "--unoptimized", os.environ.get("FL_BUILD", ROOT / "build"),
+               PREVIOUS_COMMIT, "fairlead_python"]
     return Path(subprocess.check_output(command, text=True).strip()) / "python"
-
-
-@pytest.fixture(scope="module")
-def package_0_9_0() -> Path:
-    return build_package("0.9.0", COMMIT_0_9_0)
-
-
-@pytest.fixture(scope="module")
-def package_0_10_0() -> Path:
-    return build_package("0.10.0", COMMIT_0_10_0)
 
 
 # Each order refers to a customer who lists it, and a timer ships it.
@@ -198,18 +190,18 @@ SHIPPING = [
 @long_only
 @pytest.mark.parametrize("options", [{}, {"release": "first"}], ids=["unnamed", "named"])
 @pytest.mark.parametrize("edits", [[], in_class("# A comment.")], ids=["same_build", "other_build"])
-def test_members_of_0_10_0_upgrade_and_roll_back(shops: Shops, package_0_10_0: Path, options: dict[str, str],
-                                                 edits: Edits) -> None:
+def test_members_of_the_previous_release_upgrade_and_roll_back(shops: Shops, previous_package: Path,
+                                                               options: dict[str, str], edits: Edits) -> None:
     """The upgrade alone can give a program another build. Each version then tries its build on the other's files."""
-    shops.begin(SHIPPING, package=package_0_10_0, **options)
+    shops.begin(SHIPPING, package=previous_package, **options)
     for is_old in (False, True, False):
         for n, how in ((1, KILL), (2, CTRL_C), (3, KILL)):
             if is_old:
-                shops.restart(how, n, SHIPPING, package=package_0_10_0, **options)
+                shops.restart(how, n, SHIPPING, package=previous_package, **options)
             else:
                 shops.restart(how, n, SHIPPING + edits, **options)
             shops.serve()
-            assert (shops.status(n)["version"] == "0.10.0") == is_old
+            assert (shops.status(n)["version"] == PREVIOUS_RELEASE) == is_old
             assert shops.status(n)["build_state"] == "serves"
             if n == 2:
                 shops.run(n, "snapshot")
@@ -223,75 +215,3 @@ def test_members_of_0_10_0_upgrade_and_roll_back(shops: Shops, package_0_10_0: P
     shops.check(10, 12)
     for n in shops:
         shops.wait(lambda: shops[n].ok("shop.is_all_shipped()"))
-
-
-@long_only
-@pytest.mark.parametrize("options", [{}, {"release": "first"}], ids=["unnamed", "named"])
-def test_members_of_0_9_0_upgrade_and_roll_back(shops: Shops, package_0_9_0: Path, options: dict[str, str]) -> None:
-    shops.is_loaded = True
-    shops.start_all(package=package_0_9_0)
-    shops.serve()
-    for is_old in (False, True, False):  # The second upgrade finds the checkpoints of the first.
-        for n, how in ((1, KILL), (2, CTRL_C), (3, KILL)):
-            shops.restart(how, n, **{"package": package_0_9_0} if is_old else options)
-            shops.serve()
-            assert (shops.status(n)["version"] == "0.9.0") == is_old
-            if n == 2:
-                shops.run(n, "snapshot")
-        if not is_old:
-            shops.await_checkpoints()
-    shops.run(1, "upgrade", "finish")
-    shops.serve()
-    shops.roll(CTRL_C, price(12), **options and {"release": "second"})
-    shops.check(10, 12)
-
-
-@long_only
-@pytest.mark.parametrize("release", [None, "second"])
-def test_below_level_17_a_changed_build_waits_for_the_upgrade(shops: Shops, package_0_9_0: Path,
-                                                              release: str | None) -> None:
-    shops.is_loaded = True
-    shops.start_all(package=package_0_9_0)
-    shops.serve()
-    shops.roll(CTRL_C, [])
-    shops.serve()
-    shops.restart(CTRL_C, 1, price(12), release=release)
-    shops.wait(lambda: shops[1].says("fairlead upgrade finish"))
-    assert not shops[1].passes_probe()
-    shops.serve(2, 3)
-    assert shops[1].answers == 0
-    shops.run(2, "upgrade", "finish")
-    shops.wait(shops[1].passes_probe)
-    for n in (2, 3):
-        shops.restart(CTRL_C, n, price(12), release=release)
-        shops.wait(shops[n].passes_probe)
-    shops.check(10, 12)
-
-
-@long_only
-@pytest.mark.parametrize("has_snapshot", [False, True], ids=["log_only", "one_snapshot"])
-def test_members_that_join_a_cluster_of_0_10_0_get_its_initial_values(shops: Shops, package_0_10_0: Path,
-                                                                      has_snapshot: bool) -> None:
-    """The two new members could outvote the first one. With one snapshot, the log still begins at its first entry."""
-    def with_price(value: int) -> Edits:
-        return [*SHIPPING, *attribute(f"self.price = {value}"), ("PRICE * ", "self.price * "),
-                ("Payment(PRICE", "Payment(self.price")]
-
-    shops.voters = [1]
-    shops.begin(with_price(10), package=package_0_10_0)
-    if has_snapshot:
-        shops.run(1, "snapshot")
-        shops.serve()
-        shops.await_checkpoints()
-    shops.restart(CTRL_C, 1, with_price(12))
-    shops.serve()
-    shops.run(1, "upgrade", "finish")
-    shops.voters = [1, 2, 3]
-    shops.restart(CTRL_C, 1, with_price(12))
-    for n in (2, 3):
-        shops.start(n, with_price(12))
-    shops.serve()
-    for n in (2, 3):
-        shops.restart(KILL, n, with_price(12))
-        shops.serve()
-    shops.check(10)

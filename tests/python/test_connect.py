@@ -189,8 +189,10 @@ def test_only_a_stale_socket_is_replaced_and_its_permissions_are_narrow(open_one
         open_one(Counter, socket=path, open_timeout=0)
     with pytest.raises(fairlead.OpenError, match="no such group"):
         open_one(Counter, socket=path, socket_group="no-such-group")
-    with pytest.raises(ValueError, match="100 bytes"):
-        fairlead.connect(Counter, tmp_path / ("x" * 100))
+    with pytest.raises(ValueError, match="107 bytes"):
+        fairlead.connect(Counter, "/" + "x" * 107)
+    with open_one(Counter, socket=(longest := f"{path}".ljust(107, "x"))):
+        assert fairlead.status(fairlead.connect(Counter, longest), PATIENCE).change
     for group, mode in [(None, 0o600), (grp.getgrgid(os.getgid()).gr_name, 0o660)]:
         with open_one(Counter, socket=path, socket_group=group):
             assert stat.S_IMODE(path.stat().st_mode) == mode

@@ -108,13 +108,6 @@ def status_when(replica, condition, call=lambda method, *args: method(*args)):
     return status
 
 
-def test_a_status_prints_all_fields_and_unpacks_as_six(open_one):
-    status = open_one(Counter).status()
-    assert len(status) == 6 and str(status).endswith(", is_removed=False, is_standing_by=False)")
-    status.is_standing_by = True
-    assert repr(status).startswith("Status(change=") and repr(status).endswith(", is_standing_by=True)")
-
-
 def test_a_read_waits_until_a_write_its_time_out_or_the_close(open_one, call, pool):
     replica = open_one(Counter)
     counter = replica.proxy
@@ -203,7 +196,7 @@ def test_a_read_frees_its_room_when_its_caller_leaves(open_member, monkeypatch, 
 def test_the_status_follows_the_cluster_and_only_a_local_read_outlasts_its_majority(open_member, call, pool):
     first = open_member(1, 2)
     alone = first.status()
-    assert alone[2:] == (None, False, False, False)
+    assert alone[2:] == (None, False, False, False, False)
     with pytest.raises(fairlead.WaitTimeoutError):
         call(first.next_status, alone._replace(change=2**62), 0.01)
     second = open_member(2, 2)

@@ -73,7 +73,7 @@ def servers(tmp_path, monkeypatch):
         server.kill()
 
 
-@pytest.mark.parametrize("release", ["today", "0.10.0"])
+@pytest.mark.parametrize("release", ["today", "0.11.0"])
 def test_the_service_keeps_its_bids_through_a_failover_and_a_change_of_its_logic(servers, tmp_path, release):
     folder = examples_of(release, tmp_path)
     for server in servers:

@@ -166,14 +166,14 @@ def test_a_stored_model_gets_new_defaults_private_attributes_and_extras(old: Any
     assert job == new(name="a", other=1) and job.model_dump(exclude_unset=True) == {"name": "a", "other": 1}
 
 
-def test_below_level_17_nothing_is_stored_that_0_9_0_cannot_read(caplog: Any) -> None:
+def test_entries_and_snapshots_below_level_17_lack_format_3(caplog: Any) -> None:
     machine, path = Machine(store(), level=16), pathlib.Path("a")
     machine.write("add", pydantic.TypeAdapter(datetime.datetime).validate_json("0"))
     assert b"pydantic" not in machine.save()
     with pytest.raises(fairlead.RefusedError, match="needs level 17"):
         machine.write("add", path)
     call = _codec.encode_call("add", 5, (path,), {})
-    assert _codec.decode(call)[1] % 2**32 == 2**32 - 1  # Version 0.9.0 takes this for `since`.
+    assert _codec.decode(call)[1] % 2**32 == 2**32 - 1
     assert _codec.open_call(call, machine.classes)[1:3] == (5, 3)
     with pytest.raises(TypeError, match="default_factory that cannot be stored"):
         machine.write("add", collections.defaultdict(fractions.Fraction))
@@ -222,14 +222,14 @@ def test_a_member_logs_a_validation_error_without_its_input(open_one: Any, caplo
 
 
 @pytest.mark.parametrize("code", ["KeyError(pathlib.Path('a'))", "ExceptionGroup('', [KeyError(pathlib.Path('a'))])"])
-def test_a_client_of_0_9_0_can_read_an_exception_with_a_type_of_level_17(code: str) -> None:
+def test_an_exception_with_a_type_of_format_3_arrives_also_in_the_form_of_0_11_0(code: str) -> None:
     error = eval(code)
     data = _outcomes.of_exception(error, _codec.BUILT_IN, 3)
-    old = b"E" + _codec.encode(_codec.decode(data[1:])[:8], "", form=2)  # Version 0.9.0 ignores further items.
-    for outcome, path in ((data, pathlib.Path("a")), (old, "a")):
+    old = b"E" + _codec.encode([*_codec.decode(_outcomes.of_exception(error, _codec.BUILT_IN, 2)[1:]), data], "")
+    for outcome in (data, old):
         with pytest.raises(type(error)) as raised:
             _outcomes.deliver(outcome, _codec.BUILT_IN)
-        assert getattr(raised.value, "exceptions", [raised.value])[0].args == (path,)
+        assert getattr(raised.value, "exceptions", [raised.value])[0].args == (pathlib.Path("a"),)
 
 
 def test_a_validation_error_arrives_as_a_value_error_and_a_method_error() -> None:

@@ -72,7 +72,7 @@ def test_stored_data_never_loads_as_the_class_of_a_new_import_or_alias(a: Any, b
 
 
 @pytest.mark.parametrize("a, b", [(WAYS[1], WAYS[-1]), *((alias, ("", "")) for alias in ALIASES[:1])])
-def test_a_class_that_version_0_9_0_cannot_load_needs_level_17(a: Any, b: Any) -> None:
+def test_a_class_that_level_16_could_not_store_is_refused_in_its_entries(a: Any, b: Any) -> None:
     made, listed = program(a, b), program(WAYS[0], b)
     with pytest.raises(fairlead.RefusedError, match="needs level 17"):
         Machine(made.Store, level=16).write("echo", made.a.Job())

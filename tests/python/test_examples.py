@@ -1,4 +1,4 @@
-"""The Python examples of today and of past releases, as three processes each, and with the program `fairlead`."""
+"""The Python examples of today and of the last release, as three processes each, and with the program `fairlead`."""
 import contextlib
 import importlib
 import os
@@ -18,7 +18,7 @@ MEMBERS = ",".join(f"n{n}=127.0.0.1:{PORT + n}" for n in (1, 2, 3))
 ADMIN = {f"n{n}": f"127.0.0.1:{PORT + 3 + n}" for n in (1, 2, 3)}
 
 
-@pytest.fixture(params=["today", "0.8.0", "0.9.0", "0.10.0", "0.11.0"])
+@pytest.fixture(params=["today", "0.11.0"])
 def start(tmp_path, request):
     folder = examples_of(request.param, tmp_path)
     started = []

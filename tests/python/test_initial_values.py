@@ -72,12 +72,12 @@ class Process:
     """Applies entries as the library does, which includes another attempt after a stop."""
     stops_max = 1
 
-    def __init__(self, directory, cls=Shop, **initial):
+    def __init__(self, directory, cls=Shop, is_original=False, **initial):
         directory.mkdir(exist_ok=True)
         self.file = directory / FILE
         self.machine = Machine(cls, logging.getLogger("fairlead"), kwargs=initial)
         self.values = self.machine.initial_values
-        self.warnings = self.values.open_file(directory, 1 << 20)
+        self.warnings = self.values.open_file(directory, 1 << 20, is_original)
         self.stops = []
         self.load(self.machine.save(EMPTY_STATE_LEVEL, Purpose.EMPTY_STATE))
 
@@ -147,11 +147,10 @@ def test_a_snapshot_says_which_values_the_log_still_lacks(start, cls):
     assert first.apply(first.command(), order()).attributes()["orders"] == [13, 13]
 
 
-def test_below_level_18_the_command_is_refused_and_the_file_is_written(start):
-    first, second = start("n1", fee=50), start("n2", fee=5)
-    second.values.note_serving_below_level()
+def test_a_command_in_an_entry_below_level_18_is_refused(start):
+    first, second = start("n1", fee=50), start("n2", is_original=True, fee=5)
     second.apply(first.command(17))
-    assert second.results[0].startswith(b"R") and not second.file.exists()
+    assert second.results[0].startswith(b"R")
     assert second.apply(order(17)).attributes()["orders"] == [15]
     assert start("n2", fee=7).attributes()["fee"] == 5
     assert not any(type(item) is bytes for item in _codec.decode(second.machine.save(17))[1])
@@ -159,9 +158,7 @@ def test_below_level_18_the_command_is_refused_and_the_file_is_written(start):
 
 def old_member(start, cls=Shop):
     """Has served with the fee 50 below level 18, and was restarted with the fee 5."""
-    before = start("old", cls, fee=50)
-    before.values.note_serving_below_level()
-    before.apply(order(17))
+    start("old", cls, is_original=True, fee=50)
     return start("old", cls, fee=5).apply(order(17))
 
 
@@ -196,8 +193,7 @@ def test_a_member_with_only_an_old_snapshot_and_the_file_logs_the_values(start):
 
 
 def test_a_directory_with_the_file_keeps_its_data_against_another_original_member(start, caplog):
-    old, other = old_member(start), start("other", fee=5)
-    other.values.note_serving_below_level()
+    old, other = old_member(start), start("other", is_original=True, fee=5)
     assert old.apply(other.command()).attributes() == {"fee": 50, "orders": [60]}
     assert "other initial values than another member, in fee" in caplog.text
 
@@ -430,7 +426,7 @@ def test_the_socket_refuses_the_command(start):
 
 
 def test_in_memory_fails_for_initial_values_that_differ_between_members():
-    """Such members answer reads differently until the first write, and diverge below level 18."""
+    """Such members answer reads differently until the first write."""
     class Salted(Shop):
         def __init__(self):
             super().__init__(fee=0, salt=uuid.uuid4())
@@ -527,6 +523,27 @@ def test_a_restored_cluster_keeps_its_values_and_logs_an_added_one(open_member, 
         assert shop.order() == 61
     shops = [open_member(number, 3, fee=5, tax=1 if number == 1 else 2).proxy for number in (1, 2, 3)]
     assert [shop.attributes() for shop in shops] == [{"fee": 50, "tax": 1, "orders": [60, 61]}] * 3
+    assert not list(tmp_path.glob(f"*/{FILE}"))
+
+
+def test_only_a_directory_of_an_old_release_gets_the_file_when_it_opens(open_member, tmp_path):
+    directory = tmp_path / "n1"
+    with open_member(1, 1, fee=50) as shop:
+        shop.attributes()
+    open_member(1, 1, fee=50).close()
+    assert not (directory / FILE).exists()
+    (directory / "lock-process").unlink()  # Releases below level 18 have no such file.
+    open_member(1, 1, fee=50).close()
+    assert open_member(1, 1, fee=5).proxy.order() == 60
+
+
+def test_another_application_leaves_no_file_in_a_directory_of_an_old_release(open_member, tmp_path):
+    with open_member(1, 1, fee=50) as shop:
+        shop.order()
+    (tmp_path / "n1/lock-process").unlink()
+    with pytest.raises(fairlead.OpenError, match="application"):
+        open_member(1, 1, ConvertedShop, fee=5)
+    assert not (tmp_path / "n1" / FILE).exists()
 
 
 def test_initial_values_that_are_too_large_stay_in_the_file(open_member, caplog):

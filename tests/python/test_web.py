@@ -66,8 +66,8 @@ def fetch(port, method, path):
 
 @needs("flask", "gunicorn", "gevent")
 @pytest.mark.parametrize("release, flags", [
-    ("today", ["--preload"]), ("today", ["--worker-class", "gevent"]), ("0.9.0", []),
-], ids=["preload", "gevent", "0.9.0"])
+    ("today", ["--preload"]), ("today", ["--worker-class", "gevent"]), ("0.11.0", []),
+], ids=["preload", "gevent", "0.11.0"])
 def test_the_flask_example_serves_through_a_reload_and_a_kill_of_its_member(python, tmp_path, release, flags):
     def book(seats):
         with ThreadPoolExecutor(4) as pool:

@@ -10,6 +10,7 @@
 // with a snapshot and entries after it. NAME.expected has their answers, and NAME.backup the first keys.
 // From 0.9.0 on, it has the same for tests/python/released_shop.py, under the name "typed".
 // From 0.10.0 on, it has three clusters of tests/python/released_prices.py, whose program has changed once.
+// With OTHER_INITIAL_VALUES in its environment, each Python program has another __init__().
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -31,8 +32,8 @@ const home = mkdtempSync(join(tmpdir(), 'fairlead-released-'));
 const processes = [];
 const explain = () => processes.map((one, k) => `${example}-${k + 1}: ${one.stderr.slice(-1500)}`).join('\n');
 
-function startProcess(...words) {
-  const one = start(program, words, { stdin: 'pipe' });
+function startProcess(words, env = process.env) {
+  const one = start(program, words, { stdin: 'pipe', env });
   one.child.stdin.on('error', () => {}); // ask() reports a process that has ended.
   one.answers = createInterface(one.child.stdout)[Symbol.asyncIterator]();
   processes.push(one);
@@ -42,7 +43,7 @@ function startProcess(...words) {
 function startProcesses(ports) {
   const addresses = ports.map((port) => `127.0.0.1:${port}`);
   for (let number = 1; number <= ports.length; number++)
-    startProcess(join(home, `${example}-${number}`), `${number}`, ...addresses);
+    startProcess([join(home, `${example}-${number}`), `${number}`, ...addresses]);
 }
 
 async function ask(one, line) {
@@ -80,13 +81,21 @@ async function checkQueue() {
 }
 
 // Starts three replicas in the directories PREFIX-n1 and so on.
-function startReplicas(prefix, firstPort) {
+function startReplicas(prefix, firstPort, env) {
   const names = ['n1', 'n2', 'n3'];
   const members = names.map((name, k) => `${name}=127.0.0.1:${firstPort + k}`).join(',');
-  for (const name of names) startProcess(join(home, `${prefix}-${name}`), name, members);
+  for (const name of names) startProcess([join(home, `${prefix}-${name}`), name, members], env);
 }
 
 const stopReplicas = () => Promise.all(processes.splice(0).map((one) => one.stop()));
+
+// Starts the replicas again with other initial values. The third has lost its directory, so it can get the values with
+// which the cluster began only from the others.
+async function restartChanged(prefix, firstPort) {
+  await stopReplicas();
+  rmSync(join(home, `${prefix}-n3`), { recursive: true });
+  startReplicas(prefix, firstPort, { ...process.env, OTHER_INITIAL_VALUES: '1' });
+}
 
 // The other two members will join the restored one, and get its snapshot.
 function restoreBackup() {
@@ -102,6 +111,12 @@ async function checkMembers(prefix, expect) {
   }));
   assert.equal(await ask(processes[1], 'set key999 v999'), 'ok');
   assert.match(await ask(processes[2], 'get key999'), /^value v999\b/);
+  if (example === 'python' && prefix !== 'restored') {
+    const before = await ask(processes[0], 'get key999');
+    await restartChanged(prefix, 25721);
+    for (const one of processes) assert.equal(await ask(one, 'get key999'), before);
+    assert.equal(await ask(processes[2], 'set key998 v998'), 'ok');
+  }
   await stopReplicas();
 }
 
@@ -123,6 +138,12 @@ async function checkShops(prefix, expect) {
   await awaitExpiry(processes[0], BACKUP_ORDERS); // The backup may be older than the timer of its last order.
   for (const one of processes) expect(await ask(one, ''));
   await awaitExpiry(processes[2], ordersIn(await ask(processes[1], 'add')).length);
+  if (prefix !== 'restored') {
+    const before = await ask(processes[0], '');
+    await restartChanged(prefix, 25741);
+    for (const one of processes) assert.equal(await ask(one, ''), before);
+    await awaitExpiry(processes[0], ordersIn(await ask(processes[2], 'add')).length);
+  }
   await stopReplicas();
 }
 
@@ -145,6 +166,8 @@ async function checkPrices() {
     await until('the timer has shipped the new order',
       async () => (await ask(processes[2], '')).endsWith('; 0 waiting'), { explain });
     for (const one of processes) assert.equal(await ask(one, ''), `${costs} 17; 0 waiting`, kind);
+    await restartChanged(`prices-${kind}`, firstPort);
+    assert.equal((await ask(processes[2], 'order')).split(';')[0], `${costs} 17 17`, kind);
     await stopReplicas();
   }
 }
