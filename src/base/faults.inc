@@ -106,6 +106,9 @@ FAULT(NO_QUORUM, "no_quorum", NO_QUORUM, FL__LEAD,
 FAULT(NO_LEADER, "no_leader", BEHIND, FL__SERVE,
       !node->status.has_leader,
       "it knows no leader", "start a majority of the voters, and check the network between them")
+FAULT(BELOW_FLOOR, "below_floor", BEHIND, FL__SERVE,
+      fl__level_is_cluster_below_floor(node),
+      "its cluster is below level 18, which this version needs", "if the leader runs 0.11.0, run fairlead upgrade finish; a leader of this version raises the level by itself")
 FAULT(ON_TRIAL, "on_trial", LOADING, FL__SERVE | FL__TAKE_REQUESTS,
       node->release.mode == FL__RELEASE_ON_TRIAL || node->release.mode == FL__RELEASE_UNADMITTED,
       "its build is on trial, or is not admitted yet", "wait; it replays its log, and then needs a leader")

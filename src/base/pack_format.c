@@ -22,7 +22,7 @@ static inline uint64_t get_number(const uint8_t *at, size_t size)
     return number;
 }
 
-/* The lowest version of the format that has all fields of this head, so that older members can read it. */
+/* The lowest version of the format that has all fields of this head. */
 static uint8_t version_of(const struct fl__pack_head *head)
 {
     if (head->has_deadline)

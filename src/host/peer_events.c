@@ -32,8 +32,7 @@
 static void on_up(void *context, struct fl__slot *slot)
 {
     struct fl_node *node = context;
-    if (slot->channel->protocol >= FL__PROTOCOL_PARTS)
-        slot->channel->part_size = fl__options_part_size(&node->options);
+    slot->channel->part_size = fl__options_part_size(&node->options);
     if (node->share.budget)
         slot->channel->keep_max = GROUP_KEEP_MAX;
     slot->replica->probe_number = 0;

@@ -110,7 +110,7 @@ void fl__sleep_look(struct fl__sleep *sleep, struct fl_node *node, bool is_idle)
 int fl__sleep_take(struct fl__sleep *sleep, struct fl_node *node, const struct fl__slot *slot,
                    const struct fl__frame *frame)
 {
-    if (!node->is_group || slot->channel->protocol < FL__PROTOCOL_SLEEP)
+    if (!node->is_group)
         return FL_EMESSAGE;
     if (!node->raft)
         return FL_OK;

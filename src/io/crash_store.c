@@ -143,13 +143,8 @@ void fl__crash_store_release(struct fl__crash_store *store)
         uv_cond_destroy(&store->changed);
         uv_mutex_destroy(&store->lock);
     }
-    union fl__crash_content found;
     if (store->file >= 0) {
-        /* The node has released the directory's lock. A successor of release 0.10.0 waits only for that
-         * lock, and not for this process's claim, so it may have taken the file over. */
-        const bool is_taken =
-            pread(store->file, &found, SIZE, 0) == SIZE && found.nonce != store->written.nonce;
-        if (!is_taken && pwrite(store->file, store->content, SIZE, 0) == SIZE)
+        if (pwrite(store->file, store->content, SIZE, 0) == SIZE)
             (void)unlink(store->shared_path);
         (void)close(store->file);
     }

@@ -2,7 +2,7 @@
  *
  * The file "lock" guards its directory. If somebody deleted it, a second process could create and lock a new
  * one, so the directory has a lock too. That one is a record lock, which leaves flock() on the directory to
- * the user's programs. Releases up to 0.8.0 lock only the file.
+ * the user's programs.
  *
  * The lock also pins the directory. If its path comes to name another one, as below a mount that is missing,
  * nothing is changed there: new files would vanish when the mount returns. */

@@ -2,7 +2,6 @@
 #include "replica/timer.h"
 
 #include "host/node/host.h"
-#include "host/node/level.h"
 #include "replica/deadline_check.h"
 #include "replica/supervisor.h"
 
@@ -207,22 +206,6 @@ void fl__timer_answer(struct fl__dispatcher *dispatcher, int outcome)
         outcome == FL_EUNKNOWN && dispatcher->node ? dispatcher->node->status.last : 0;
 }
 
-/* Whether the cluster's level allows a timer's entry. A member of an older version would stop at that
- * entry. */
-static bool has_level(struct fl__dispatcher *dispatcher)
-{
-    if (fl__node_level(dispatcher->node) >= FL__LEVEL_RESULTS)
-        return true;
-    if (!dispatcher->timer.has_named_level)
-        fl__say(
-            &dispatcher->log, FL_LOG_WARN,
-            "cannot run timer() before the cluster has level %d; `fairlead status` shows what the upgrade "
-            "waits for",
-            FL__LEVEL_RESULTS);
-    dispatcher->timer.has_named_level = true;
-    return false;
-}
-
 /* For T5: whether this member or a connected one is known to run the build. Only a member with the option
  * `build` reports the same value that it writes into a timer's entry. */
 static bool is_running(const struct fl__dispatcher *dispatcher, uint64_t build)
@@ -260,17 +243,11 @@ static void report_suspension(struct fl__dispatcher *dispatcher, bool is_skipped
 static struct fl__pack_head make_timer_entry(const struct fl__dispatcher *dispatcher,
                                              const struct fl__timer_due *due)
 {
-    const uint32_t level = fl__node_level(dispatcher->node);
-    struct fl__pack_head head = {.kind = FL__PACK_TIMER};
-    if (level >= FL__LEVEL_RELEASES) {
-        head.build = dispatcher->timer.build;
-        head.floor = due->index;
-    }
-    if (level >= FL__LEVEL_INPUTS) {
-        head.has_deadline = true;
-        head.deadline_us = due->deadline_us;
-    }
-    return head;
+    return (struct fl__pack_head){.kind = FL__PACK_TIMER,
+                                  .has_deadline = true,
+                                  .deadline_us = due->deadline_us,
+                                  .build = dispatcher->timer.build,
+                                  .floor = due->index};
 }
 
 static struct fl__pack_head make_record(const struct fl__dispatcher *dispatcher, struct fl__fired_timer fired)
@@ -301,7 +278,7 @@ static fl_time_us maybe_propose(struct fl__dispatcher *dispatcher, struct fl__pa
     struct fl_node *node = dispatcher->node;
     if (is_state_behind(dispatcher))
         return PAUSE_US;
-    if (fl__dispatcher_now(dispatcher) < timer->retry_at || !has_level(dispatcher))
+    if (fl__dispatcher_now(dispatcher) < timer->retry_at)
         return PAUSE_US;
     fl__pack_put_head(timer->entry, &head);
     timer->is_sent = fl_node_propose(node, &timer->request, timer->entry, sizeof timer->entry) == FL_OK;
@@ -345,7 +322,7 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
         return PAUSE_US; /* T5. The engine polls, because another member's new build causes no notice. */
     if (due_us == FL__NO_TIMER || !may_propose)
         return UINT64_MAX;
-    if (due->is_held && fl__node_level(node) >= FL__LEVEL_INPUTS)
+    if (due->is_held)
         return UINT64_MAX; /* The binding's command changes the state, which causes the next turn. */
     const fl_time_us wait_us = find_wait_us(node, due_us);
     if (wait_us > 0)
@@ -358,7 +335,7 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
 void fl__timer_check(const struct fl__dispatcher *dispatcher)
 {
     const struct fl__replica_timer *timer = &dispatcher->timer;
-    if (dispatcher->node->options.build) /* The simulator also plays versions that know no builds. */
+    if (dispatcher->node->options.build) /* The simulator also runs programs that name no build. */
         fl_assert(timer->build !=
                   0); /* T5: an entry with the build 0 would suspend timers under any build. */
     if (timer->due.deadline_us != FL__DEADLINE_UNKNOWN)

@@ -50,7 +50,7 @@ struct fl__replica_timer {
     /* The node takes proposals. A leader whose results are in doubt is ready too, because the other members
      * still serve, and T2 protects them from a wrong deadline. */
     bool is_ready;
-    bool is_sent, has_named_level;
+    bool is_sent;
     fl_time_us retry_at;
     fl_index awaited; /* T4: an entry with an unknown outcome may be as late as this one; 0: there is none. */
 

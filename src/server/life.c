@@ -565,6 +565,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
     fl__notify_listen(server);
     const int result = fl_node_snapshots(server->node, &fl__snapshot_functions);
     fl_assert(result == FL_OK); /* Nothing is applied yet. */
+    server->level_seen = fl__admin_require_snapshots(fl__admin_of(server->node));
     server->availability.is_out = fl__server_is_out(server, &status);
     server->availability.is_leader = status.role == FL_LEADER && !server->availability.is_out;
     return FL_OK;

@@ -351,9 +351,12 @@ static void draw_features(struct fl_sim_life *life)
         fl__disaster_draw(life);
         fl__archive_draw(life);
         life->disaster.restore_to_entry = life->archive ? fl__restore_point_restore : NULL;
-        if (!life->witnesses) /* Older versions know no witnesses. */
-            fl__upgrade_draw(life);
     }
+    const bool has_bare_snapshots =
+        !life->tenant->runs_servers && !life->plan.has_replicas && fl__life_compacts(life);
+    if (has_procedures && !life->witnesses &&
+        (has_unlisted_servers || has_troubled_replicas || has_bare_snapshots))
+        fl__upgrade_draw(life);
     if (has_procedures && has_unlisted_servers)
         fl__fatal_entries_draw(life);
     fl__membership_faults_begin(life);

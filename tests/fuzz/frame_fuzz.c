@@ -141,8 +141,8 @@ static void read_hello(const struct fl__frame *frame)
     fl_assert(strcmp(hello.client, again.client) == 0);
     fl_assert(hello.is_unused == again.is_unused && hello.only_joins == again.only_joins);
     fl_assert(hello.is_leaderless == again.is_leaderless);
-    fl_assert(hello.script_hash == again.script_hash || hello.level == 0);
-    fl_assert(hello.list_hash == again.list_hash || again.list_hash == 0); /* Old levels send no hash. */
+    fl_assert(hello.script_hash == again.script_hash);
+    fl_assert(hello.list_hash == again.list_hash);
     fl__buffer_release(&out);
 }
 

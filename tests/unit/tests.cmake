@@ -17,7 +17,7 @@ set(threaded_tests callbacks cli_accept cli_cluster cli_leader cli_log_writer cl
 set(never_blocking_tests coordination daemon hung_disk replica)
 # Simulated runs take nearly twice as long with detect_stack_use_after_return: these, and sim_*. The other tests check the same
 # code with it.
-set(simulating_tests core_repair node node_change node_clocks node_compare node_hold node_level node_repair node_restart node_resume
+set(simulating_tests core_repair node node_change node_clocks node_compare node_floor node_hold node_level node_repair node_restart node_resume
     node_on_disk node_quarantine node_reclaim node_retention node_sick_member node_slow node_snapshot node_snapshot_repair node_space
     pipelined_reads playground playground_memory scarcity)
 # These are slow with the address sanitizer, so CI runs them only without it. Other tests and the fuzzers run their modules with it.

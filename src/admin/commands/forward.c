@@ -59,7 +59,6 @@ static void on_reply(void *context, int result, const void *data, size_t size)
                   call->admin->name);
     else
         refuse(call, result == FL_EUNAVAILABLE ? "that member is not connected"
-                     : result == FL_EVERSION   ? "that member runs an older version"
                      : result == FL_ENOTLEADER ? "that member is in another term"
                      : result == FL_EPERM      ? "it is no current member to that one, or has an older log"
                                                : fl_error_text(result));

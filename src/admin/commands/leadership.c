@@ -24,7 +24,6 @@ static const struct reason {
                             "check its process and the network"},
     [FL_INELIGIBLE_SILENT] = {FL__CODE_MEMBER_UNFIT, "does not answer the leader",
                               "check its process and the network"},
-    [FL_INELIGIBLE_VERSION] = {FL__CODE_MEMBER_UNFIT, "runs an older version", "upgrade it first"},
     [FL_INELIGIBLE_DRAINED] = {FL__CODE_MEMBER_DRAINED, "accepts no clients", "if it is drained, undo that"},
     [FL_INELIGIBLE_DISK_FULL] = {FL__CODE_MEMBER_UNFIT, "has a full disk", "free space on it"},
     [FL_INELIGIBLE_DISK_SLOW] = {FL__CODE_NOT_YET, "waits for its disk", "try again later"},

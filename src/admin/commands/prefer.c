@@ -93,8 +93,7 @@ static void write_result(struct fl__admin_call *call, int result)
                         "members can be named, each once");
     else if (result == FL_EVERSION)
         fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
-                  "a preferred leader needs version 0.3.0 on all nodes, and a complete upgrade: see fairlead "
-                  "upgrade check");
+                  "a cluster at level 1 has no preferred leader; see fairlead upgrade check");
     else if (result == FL_EBUSY)
         refuse_busy(call->admin->node, reply);
     else

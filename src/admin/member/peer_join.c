@@ -142,8 +142,6 @@ static void take_failure(struct fl__peer_join *join, const struct fl_node *node,
                 node->identity.name, node->advertise);
     else if (answer->why != FL_CHANGE_NOT_REFUSED)
         set_refusal(node, probe, progress);
-    else if (answer->result == FL_EVERSION)
-        set_why(progress, NOT_ADDED ": the leader runs an older version. Upgrade it");
     else
         set_why(progress,
                 "waits to be added: its request has got no answer from a leader (%s). It keeps trying",

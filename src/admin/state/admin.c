@@ -3,6 +3,7 @@
 
 #include "admin/state/errors.h"
 #include "host/members/poll.h"
+#include "host/node/level.h"
 #include "host/observe.h"
 
 struct fl__admin *fl__admin_of(const struct fl_node *node)
@@ -55,6 +56,12 @@ struct fl__bytes fl__admin_local_values(const struct fl__admin *admin, fl_id mem
 bool fl__admin_is_majority(const struct fl__admin *admin, const fl_id *members, uint32_t count)
 {
     return fl__node_is_majority(admin->node, members, count);
+}
+
+uint32_t fl__admin_require_snapshots(struct fl__admin *admin)
+{
+    fl__level_require_snapshots(admin->node);
+    return fl__level_floor(admin->node);
 }
 
 void fl__admin_entry_era(const struct fl__admin *admin, fl_index index, uint32_t *level,

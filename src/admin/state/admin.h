@@ -50,6 +50,8 @@ struct fl__admin {
 struct fl__admin *fl__admin_of(const struct fl_node *node); /* NULL if `node` is NULL. */
 /* Before the node's engine runs: see struct fl__machine_report. */
 void fl__admin_set_script_hash(struct fl__admin *admin, uint32_t hash);
+/* Before the node's engine runs: calls fl__level_require_snapshots(), and returns the floor. */
+uint32_t fl__admin_require_snapshots(struct fl__admin *admin);
 void fl__admin_step_aside(struct fl__admin *admin, bool steps_aside); /* See fl__node_step_aside(). */
 void fl__admin_set_reading(struct fl__admin *admin, bool is_reading); /* See fl__node_set_reading(). */
 /* For a Redis server: see host/placement/client_probe.h. Call the first before the engine runs. */

@@ -120,7 +120,7 @@ int fl__directory_claim(struct fl_io *io, const char *directory, const struct fl
         return refuse_as_in_use(directory, report);
     struct fl_io_file *taken = claim_result < 0 ? NULL : op.file;
 
-    /* An earlier release and fl_node_open() hold only the lock, so it is tested too. A missing lock is not
+    /* fl_node_open() holds only the lock, so it is tested too. A missing lock is not
      * created for that: after a brief start by root, the directory's owner could not open it. But without a
      * claim, the lock shows whether the directory can be used at all. */
     if (!taken || !is_lock_missing(io, directory))

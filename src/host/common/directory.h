@@ -9,7 +9,7 @@
  *              during the discovery, between two nodes, and while it closes its crash record.
  *
  * The offline tools ignore the claim, so a backup can be restored into the directory of a waiting member.
- * Releases up to 0.10.0 ignore the claim too. All functions wait for the disk. */
+ * All functions wait for the disk. */
 #ifndef FL_HOST_COMMON_DIRECTORY_H
 #define FL_HOST_COMMON_DIRECTORY_H
 

@@ -11,7 +11,7 @@
 /* Whether a poll is of any use at this moment. */
 enum fl__poll_reach {
     FL__POLL_ALONE,       /* The configuration has no other member. */
-    FL__POLL_UNREACHABLE, /* A connected member has a version without polls, or this node is closing. */
+    FL__POLL_UNREACHABLE, /* This node is closing. */
     FL__POLL_POSSIBLE,
 };
 

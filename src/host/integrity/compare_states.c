@@ -507,7 +507,7 @@ static void tell_member(const struct fl_node *node, struct fl__slot *slot)
     struct fl__comparison *comparison = &slot->replica->comparison;
     struct fl__channel *channel = slot->channel;
     const bool is_connected = slot->is_up && channel && channel->is_confirmed;
-    if (!is_connected || channel->protocol < FL__PROTOCOL_PARTS)
+    if (!is_connected)
         return;
     /* A new connection gets all ids again, because the member may have restarted, or missed some of them. */
     if (comparison->channel != channel->number)
@@ -515,7 +515,7 @@ static void tell_member(const struct fl_node *node, struct fl__slot *slot)
     comparison->channel = channel->number;
     const struct fl__compare *mine = node->compare;
     tell_ids(channel, &mine->noted, &comparison->told, fl__snapshot_frame_put_noted);
-    if (fl__compare_uses_checksums(node) && channel->protocol >= FL__PROTOCOL_VIEWS)
+    if (fl__compare_uses_checksums(node))
         tell_ids(channel, &mine->checksums, &comparison->told_checksum, fl__snapshot_frame_put_checksum);
 }
 

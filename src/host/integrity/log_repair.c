@@ -132,10 +132,10 @@ static int get_have(const struct fl__frame *frame, struct fl__have *out)
 }
 
 /* Whether the member is connected, and its version knows WANT and HAVE. */
-static bool speaks_repair(const struct fl__slot *slot)
+static bool is_reachable(const struct fl__slot *slot)
 {
     const bool is_connected = slot->used && slot->is_up && slot->channel;
-    return is_connected && slot->channel->is_confirmed && slot->channel->protocol >= FL__PROTOCOL_REPAIR;
+    return is_connected && slot->channel->is_confirmed;
 }
 
 /* ----------------------------------------------------------------------------------------- answering WANT */
@@ -147,7 +147,7 @@ static void answer(struct responder *responder, const struct fl__entry *entry)
     struct fl__have have = {.index = want.index, .term = want.term};
     responder->count--;
     memmove(responder->wants, responder->wants + 1, responder->count * sizeof *responder->wants);
-    if (!speaks_repair(responder->slot))
+    if (!is_reachable(responder->slot))
         return;
     if (entry && entry->checksum == want.checksum) {
         have.kind = entry->kind;
@@ -291,7 +291,7 @@ static bool choose_next_member(struct fl_node *node)
     struct fl__log_repair *repair = node->log_repair;
     for (uint32_t k = 1; k <= node->transport.slot_count; k++) {
         uint32_t at = (repair->from + k) % node->transport.slot_count;
-        if (!speaks_repair(&node->transport.slots[at]))
+        if (!is_reachable(&node->transport.slots[at]))
             continue;
         repair->from = at;
         return true;
@@ -302,7 +302,7 @@ static bool choose_next_member(struct fl_node *node)
 static void ask(struct fl_node *node, const struct fl__log_hole *hole)
 {
     const struct fl__slot *slot = &node->transport.slots[node->log_repair->from];
-    const bool can_ask = node->transport.slot_count > 0 && speaks_repair(slot);
+    const bool can_ask = node->transport.slot_count > 0 && is_reachable(slot);
     struct fl__buffer *control = can_ask ? fl__channel_control(slot->channel) : NULL;
     node->log_repair->asked = hole->index;
     if (control)
@@ -389,7 +389,7 @@ static uint32_t count_others(const struct fl_node *node)
 {
     uint32_t count = 0;
     for (uint32_t k = 0; k < node->transport.slot_count; k++)
-        if (speaks_repair(&node->transport.slots[k]))
+        if (is_reachable(&node->transport.slots[k]))
             count++;
     return count;
 }
@@ -419,7 +419,7 @@ static void maybe_replace_by_snapshot(struct fl_node *node, const struct fl__log
         node->snapshots.lacks = hole->last;
         return;
     }
-    if (node->now >= repair->saves_at && fl__node_level(node) >= FL__LEVEL_SNAPSHOTS) {
+    if (node->now >= repair->saves_at && fl__level_has_snapshots(node)) {
         repair->saves_at = node->now + SAVE_EVERY_US;
         fl__save_begin(node);
     }

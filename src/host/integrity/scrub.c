@@ -184,7 +184,7 @@ static void next_snapshot(struct fl__scrubber *scrubber)
 static void give_up_snapshot(struct fl_node *node)
 {
     const bool can_save_state = node->applier.applying == FL__APPLYING_NOTHING && fl__node_is_sure(node);
-    if (can_save_state && fl__node_level(node) >= FL__LEVEL_SNAPSHOTS)
+    if (can_save_state && fl__level_has_snapshots(node))
         fl__save_begin(node);
     /* With no entry applied since the damaged snapshot, only a marker gives a new one. */
     if (node->scrubber->id.index == node->applier.applied && fl__node_is_sure(node))
@@ -244,9 +244,7 @@ static bool read_chunks(struct fl_node *node)
 static struct fl__buffer *find_queue(const struct fl__slot *slot)
 {
     const bool is_connected = slot->used && slot->is_up && slot->channel;
-    if (!is_connected || slot->channel->protocol < FL__PROTOCOL_PARTS)
-        return NULL;
-    return fl__channel_control(slot->channel);
+    return is_connected ? fl__channel_control(slot->channel) : NULL;
 }
 
 /* Asks the members in turn. False: no member can be asked. */

@@ -80,7 +80,7 @@ static int skip_everywhere(struct fl_node *node, fl_index index, bool is_forced,
     struct fl__roster *next = &node->scratch->appended;
     *next = node->roster;
     next->skips[next->skip_count++] = (struct fl__skip){.index = index, .decided = node->status.last + 1};
-    if (fl__level_append(node, next, FL__LEVEL_SKIPS) != FL_OK)
+    if (fl__level_append(node, next) != FL_OK)
         return fl__report(report, FL_EBUSY, "%s %s", node->identity.name, describe_delay(node));
     return FL_OK;
 }

@@ -11,11 +11,11 @@ struct reports {
     bool is_stopped_at_entry; /* At least one member has stopped at exactly this entry. */
     bool has_no_command;      /* That member found no command there, or the entry is skipped already. */
     /* Each is the name of one member in that condition, or NULL. */
-    const char *running;      /* It has applied the entry, or may still do so. */
-    const char *applied;      /* It may have applied the entry in an earlier process. */
-    const char *repairing;    /* It awaits a repair, which may need a snapshot from after the entry. */
-    const char *disconnected; /* Nothing is known about it. */
-    const char *outdated;     /* Its version cannot skip entries. */
+    const char *running;           /* It has applied the entry, or may still do so. */
+    const char *applied;           /* It may have applied the entry in an earlier process. */
+    const char *repairing;         /* It awaits a repair, which may need a snapshot from after the entry. */
+    const char *disconnected;      /* Nothing is known about it. */
+    const char *without_snapshots; /* It cannot leave level 1, which has no skips. */
 };
 
 /* Adds the report of a member that takes part. */
@@ -72,11 +72,10 @@ static struct reports collect_reports(struct fl_node *node, fl_index index, bool
         const bool is_self = member->id == node->identity.incarnation;
         const bool is_connected = is_self || (slot && slot->is_up);
 
-        /* Force overrides a member that is not connected, whichever version that member ran last. */
-        const uint32_t level = fl__level_of(node, member->id); /* 0: it is unknown. */
-        const bool is_outdated = level != 0 && level < FL__LEVEL_SKIPS;
-        if (is_outdated && (is_connected || !is_forced))
-            reports.outdated = member->name;
+        /* Force overrides a member that is not connected, whichever program that member ran last. */
+        const bool lacks_snapshots = fl__level_of(node, member->id) == FL__LEVEL_FIRST;
+        if (lacks_snapshots && (is_connected || !is_forced))
+            reports.without_snapshots = member->name;
 
         const struct fl__peer_standby standby = find_standby(node, member->id, index);
         if (standby.is_set) {
@@ -116,10 +115,11 @@ int fl__skip_check(struct fl_node *node, fl_index index, bool is_forced, struct 
     const struct reports reports = collect_reports(node, index, is_forced);
     if (!reports.is_stopped_at_entry)
         return fl__report(report, FL_EINVAL, "no member has stopped at entry %" PRIu64, index);
-    if (reports.outdated)
-        return fl__report(report, FL_EVERSION,
-                          "%s runs an older version, which cannot skip an entry; start it with this version",
-                          reports.outdated);
+    if (reports.without_snapshots)
+        return fl__report(
+            report, FL_EVERSION,
+            "the state machine of %s has no snapshots, which a skip needs; give it the functions of struct fl_snapshots",
+            reports.without_snapshots);
     if (reports.running)
         return fl__report(report, FL_EREFUSED,
                           "%s has not stopped at entry %" PRIu64 ": it has applied it, or may still do so",

@@ -58,9 +58,8 @@ int fl__state_copy_start(struct fl_node *node, struct fl_error_report *report)
 {
     const fl_index fatal_entry = node->fatal.halt.index;
     const fl_index own_snapshot = fl__snapshot_files_newest(node).index;
-    if (!node->snapshots.is_given || fl__node_level(node) < FL__LEVEL_SNAPSHOTS)
-        return fl__report(report, FL_EVERSION, "the cluster takes no snapshots before level %u",
-                          FL__LEVEL_SNAPSHOTS);
+    if (!node->snapshots.is_given || !fl__level_has_snapshots(node))
+        return fl__report(report, FL_EVERSION, "the cluster takes no snapshots at level 1");
     if (is_requested(node))
         return FL_OK;
     /* The node may have a snapshot that covers the entry, but the operator wants another member's state. */

@@ -11,6 +11,7 @@
 #include "host/members/change.h"
 #include "host/members/locate.h"
 #include "host/node/host.h"
+#include "host/node/level.h"
 
 #include <string.h>
 
@@ -100,8 +101,7 @@ void fl__address_change_look(struct fl_node *node)
     fl__locate_advise(&node->address_change->advice, node);
     if (node->address_change->probe)
         look_at_answer(node);
-    if (node->address_change->probe || node->roster.level < FL__LEVEL_MEMBERS ||
-        !fl__change_is_possible(node))
+    if (node->address_change->probe || !fl__level_has_snapshots(node) || !fl__change_is_possible(node))
         return;
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl_node_member *member = &node->roster.members[k];

@@ -176,8 +176,6 @@ static int transmit(struct fl_node *node, struct open_request *open, fl_id to)
                                           .known = request->known,
                                           .data = request->data,
                                           .size = request->size};
-    if (channel && channel->protocol < FL__PROTOCOL_ADMIN)
-        return FL_EVERSION;
     struct fl__buffer *control = channel ? fl__channel_control(channel) : NULL;
     if (!is_local && (!control || fl__admin_frame_put(control, &frame) != FL_OK))
         return FL_EUNAVAILABLE;
@@ -206,7 +204,7 @@ static bool advance(struct fl_node *node, struct open_request *open)
         (is_for_leader && (!node->status.has_leader || node->status.term == open->sent_in)))
         return false;
     const int result = transmit(node, open, is_for_leader ? node->status.leader : open->request.to);
-    if (result == FL_EVERSION || (result != FL_OK && !is_for_leader))
+    if (result != FL_OK && !is_for_leader)
         settle(node, open, result);
     return result == FL_OK && open->sent_to.channel == 0;
 }

@@ -3,8 +3,8 @@
  * A request begins with its kind (1 byte). Numbers and texts are as in frame.c; an absent text is empty.
  *
  *   CHANGE    what 1, flags 1 (1 learner, 2 forced), id 8; the texts name, address and replaces
- *             The reply: why 1, index 8, the six counts of struct fl_change_outcome 1 each, the text member;
- *             since 0.11.0 also its four counts of witnesses, 1 each
+ *             The reply: why 1, index 8, the six counts of struct fl_change_outcome 1 each, the text member,
+ *             and its four counts of witnesses, 1 each
  *   TRANSFER  the text name
  *   UPGRADE   nothing
  *   COMMAND   see src/admin/commands/forward.c */
@@ -124,7 +124,6 @@ static void read_outcome(const void *data, size_t size, struct fl_change_outcome
     for (size_t k = 0; k < sizeof counts / sizeof *counts; k++)
         *counts[k] = (uint32_t)fl__cursor_number(&in, 1);
     fl__cursor_text(&in, out->member, sizeof out->member);
-    /* The reply of an older leader ends here, and then the cursor gives zeros. */
     out->witnesses_now = (uint32_t)fl__cursor_number(&in, 1);
     out->witnesses_up_now = (uint32_t)fl__cursor_number(&in, 1);
     out->witnesses_then = (uint32_t)fl__cursor_number(&in, 1);

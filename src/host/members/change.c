@@ -85,7 +85,7 @@ void fl__change_hand_over(struct fl_node *node)
 
 static void append(struct fl_node *node, struct fl__roster *next)
 {
-    int result = fl__level_append(node, next, next->level);
+    int result = fl__level_append(node, next);
     if (result != FL_OK)
         fl__say(&node->log, FL_LOG_DEBUG, "retries the membership change soon: %s", fl_error_text(result));
 }
@@ -253,7 +253,7 @@ static bool maybe_drop_successor(struct fl_node *node)
         const struct fl_node_member successor = node->roster.members[k];
         struct fl__roster *next = fl__level_copy_roster(node);
         fl__roster_drop(next, k);
-        if (fl__level_append(node, next, next->level) != FL_OK)
+        if (fl__level_append(node, next) != FL_OK)
             return false;
         fl__say(&node->log, FL_LOG_INFO,
                 "ends the replacement of %s: the member works with its old data, and the new node at %s does "

@@ -184,14 +184,14 @@ static const char *find_replaced(struct fl_node *node, const struct fl__roster *
     return NULL;
 }
 
-/* The name of a remaining member whose version lacks membership changes; NULL: there is none. A member that
- * has not connected since this leader started counts as such. */
-static const char *find_old_version(struct fl_node *node, const struct fl__roster *now,
-                                    const struct fl__roster *next)
+/* The name of a remaining member that cannot leave level 1, as a change must; NULL: there is none. A member
+ * that has not connected since this leader started counts as such. */
+static const char *find_without_snapshots(struct fl_node *node, const struct fl__roster *now,
+                                          const struct fl__roster *next)
 {
-    for (uint32_t k = 0; now->level < FL__LEVEL_MEMBERS && k < next->count; k++) {
+    for (uint32_t k = 0; now->level == FL__LEVEL_FIRST && k < next->count; k++) {
         fl_id id = next->members[k].id;
-        if (fl__roster_find(now, id) && will_stay(next, k) && fl__level_of(node, id) < FL__LEVEL_MEMBERS)
+        if (fl__roster_find(now, id) && will_stay(next, k) && fl__level_of(node, id) <= FL__LEVEL_FIRST)
             return next->members[k].name;
     }
     return NULL;
@@ -242,7 +242,7 @@ static enum fl__verdict check_safety(struct fl_node *node, const struct fl__rost
 {
     struct fl_change_outcome *numbers = &request->outcome;
     const struct added added = count(node, now, next, numbers);
-    const char *old = find_old_version(node, now, next), *replaced = find_replaced(node, now, next);
+    const char *old = find_without_snapshots(node, now, next), *replaced = find_replaced(node, now, next);
     if (old)
         return refuse(request, FL_CHANGE_VERSION, old);
     if (numbers->voters_then == 0)
@@ -325,7 +325,7 @@ static enum fl_change_refusal check_witness_support(const struct fl_node *node, 
         return FL_CHANGE_WITNESS_ON_DISK; /* The snapshots of such a state are only heads. */
     if (!node->snapshots.is_given)
         return FL_CHANGE_WITNESS_NO_SNAPSHOTS; /* No upgrade would raise the level. */
-    return now->level < FL__LEVEL_WITNESSES ? FL_CHANGE_WITNESS_LEVEL : FL_CHANGE_NOT_REFUSED;
+    return now->level == FL__LEVEL_FIRST ? FL_CHANGE_WITNESS_LEVEL : FL_CHANGE_NOT_REFUSED;
 }
 
 /* Checks the probe's answer. FL__VERDICT_BEGINS: the expected node is at the address. */
@@ -334,7 +334,7 @@ static enum fl__verdict check_answer(const struct fl_node *node, const struct fl
 {
     const struct fl__probe *probe = request->probe;
     const struct fl__hello *hello = &probe->hello;
-    uint32_t level = now->level > FL__LEVEL_MEMBERS ? now->level : FL__LEVEL_MEMBERS;
+    const uint32_t level = now->level > fl__level_floor(node) ? now->level : fl__level_floor(node);
     if (probe->result == FL_EREFUSED)
         return explain_refusal(request, probe->why);
     if (probe->result != FL_OK)
@@ -345,7 +345,7 @@ static enum fl__verdict check_answer(const struct fl_node *node, const struct fl
         return refuse(request, FL_CHANGE_CLUSTER, hello->name);
     if (strcmp(hello->name, request->name) != 0 || (request->id != 0 && hello->incarnation != request->id))
         return refuse(request, FL_CHANGE_OTHER_NAME, hello->name);
-    if (hello->level < level)
+    if (!fl__hello_shares_protocol(hello) || hello->level < level)
         return refuse(request, FL_CHANGE_VERSION, hello->name);
     if (hello->founded && !fl__roster_find(now, hello->incarnation))
         return refuse(request, FL_CHANGE_USED, hello->name);

@@ -133,7 +133,7 @@ static void begin(struct fl_node *node, struct fl__change_request *request, stru
             node->changes->hands_over_at = node->now + node->options.election_timeout_us;
         return;
     }
-    if (fl__level_append(node, next, FL__LEVEL_MEMBERS) == FL_OK)
+    if (fl__level_append(node, next) == FL_OK)
         request->begun_in = node->status.term;
     fl__node_wake(node);
 }

@@ -64,7 +64,7 @@ static void fill_hello(void *context, struct fl__hello *hello)
     const struct fl_discovery *discovery = context;
     const struct fl__sightings *sightings = &discovery->sightings;
     hello->incarnation = hello->boot = sightings->boot;
-    hello->level = FL__LEVEL_MEMBERS;
+    hello->level = FL__LEVEL_FIRST; /* The state machine has not said yet whether it has snapshots. */
     hello->is_unused = true;
     hello->is_witness = sightings->is_witness;
     hello->only_joins = fl__sightings_only_join(sightings, now_of(discovery));
@@ -356,7 +356,7 @@ static enum fl_discovery_answer find_answer(const struct fl_discovery *discovery
         if (!answer->hello.founded || memcmp(answer->hello.cluster_id, cluster_id, 16) != 0 ||
             fl__lineages_differ(answer->hello.edition.lineage, lineage))
             return FL_ANSWER_OTHER;
-        return fl__hello_has_leader(&answer->hello) ? FL_ANSWER_HAS_LEADER : FL_ANSWER_LEADERLESS;
+        return answer->hello.is_leaderless ? FL_ANSWER_LEADERLESS : FL_ANSWER_HAS_LEADER;
     }
     return FL_ANSWER_NONE;
 }

@@ -13,7 +13,8 @@
  *   D7  A node waits while another process of its name answers at its address.
  *   D8  A witness counts like any node for the rules above: its log and its snapshot are the cluster's data.
  *       But a bootstrap with a witness needs two data nodes.
- *   D9  A witness joins no cluster whose version or state machine excludes witnesses.
+ *   D9  A node neither joins nor bootstraps with a node that shares no protocol with it. A witness joins no
+ *       cluster whose state machine excludes witnesses.
  *   D10 A server joins only a cluster of which a member has admitted its login. It shows that login only to
  *       a listed member that has a leader.
  *
@@ -336,17 +337,21 @@ static void plan_server_join(const struct fl__sightings *sightings, struct fl_di
                      fl__admission_explain(state, &sightings->login, member));
 }
 
-/* D9. False: this node is no witness, or that member can work with one. */
+/* D9. False: the two nodes can connect. */
+static bool explain_other_protocol(const struct fl__hello *other, struct fl_discovery_plan *out)
+{
+    return !fl__hello_shares_protocol(other) &&
+           wait_because(out, "cannot work with %s: " FL__PROTOCOLS_DIFFER, other->name);
+}
+
+/* D9. False: this node can work with that member. */
 static bool explain_unfit_member(const struct fl__sightings *sightings, const struct fl__hello *member,
                                  struct fl_discovery_plan *out)
 {
+    if (explain_other_protocol(member, out))
+        return true;
     if (!sightings->is_witness)
         return false;
-    if (member->protocol_max < FL__PROTOCOL_WITNESSES)
-        return wait_because(out,
-                            "cannot join as a witness, because %s runs a version before 0.11.0. Upgrade all "
-                            "members, and finish the upgrade",
-                            member->name);
     if (member->is_on_disk)
         return wait_because(
             out, "cannot join as a witness, because %s keeps its state on disk. Start a data node instead",
@@ -494,8 +499,7 @@ static bool explain_certificate(const struct fl__hello *hello, const char *cause
                         hello->name, cause);
 }
 
-/* Explains why a node without a log would bootstrap another cluster. False: it would bootstrap the same.
- * Earlier versions send no hash. */
+/* Explains why a node without a log would bootstrap another cluster. False: it would bootstrap the same. */
 static bool explain_other_cluster(const struct fl__sightings *sightings, const struct fl__hello *hello,
                                   struct fl_discovery_plan *out)
 {
@@ -510,7 +514,7 @@ static bool explain_other_cluster(const struct fl__sightings *sightings, const s
                    : explain_names(sightings, hello, ", or a certificate for another cluster", out);
     if (sightings->has_certificate && memcmp(hello->cluster_id, sightings->cluster_id, 16) != 0)
         return explain_certificate(hello, "a certificate for another cluster", out);
-    return hello->list_hash != 0 && !has_same_names && explain_names(sightings, hello, "", out);
+    return !has_same_names && explain_names(sightings, hello, "", out);
 }
 
 /* D2, for nodes that all answer. False: they all agree. */
@@ -523,7 +527,8 @@ static bool explain_disagreement(const struct fl__sightings *sightings, struct f
         if (kind == KIND_JOINER)
             return wait_because(out, "creates no cluster, because %s only joins one. The log of %s says why",
                                 hello->name, hello->name);
-        if (kind != KIND_SELF && explain_other_cluster(sightings, hello, out))
+        if (kind != KIND_SELF &&
+            (explain_other_protocol(hello, out) || explain_other_cluster(sightings, hello, out)))
             return true;
         if (kind == KIND_FOUNDER &&
             memcmp(hello->cluster_id, sightings->answers[founder].hello.cluster_id, 16) != 0)

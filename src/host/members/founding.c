@@ -139,7 +139,7 @@ static enum fl__refusal check_stranger(const struct fl_node *node, const struct 
     bool has_namesake = fl__roster_named(&node->roster, hello->name) != NULL;
     if (fl__edition_is_newer(&hello->edition, &own))
         return FL__REFUSED_NOT; /* It may be a member since then. */
-    if (!hello->founded || hello->level < FL__LEVEL_MEMBERS || hello->edition.lineage != own.lineage)
+    if (!hello->founded || hello->level == FL__LEVEL_FIRST || hello->edition.lineage != own.lineage)
         return has_namesake ? FL__REFUSED_INCARNATION : FL__REFUSED_NOT_MEMBER;
     /* A list that is not committed may be cut again, and then it is a member. */
     return fl__configuration_is_committed(node) ? FL__REFUSED_REMOVED : FL__REFUSED_NOT;
@@ -159,15 +159,11 @@ static void compare_scripts(struct fl_node *node, const struct fl__hello *hello,
 /* One of the two nodes is a witness. */
 static enum fl__refusal check_beside_witness(const struct fl_node *node, const struct fl__hello *hello)
 {
-    const uint32_t own_level = fl__level_known(node);
-    const uint32_t lower_level = hello->level < own_level ? hello->level : own_level;
-    if (hello->protocol_max < FL__PROTOCOL_WITNESSES)
-        return FL__REFUSED_WITNESS_VERSION; /* That version would take the witness for a member with data. */
     if (hello->is_on_disk || node->snapshots.is_on_disk)
         return FL__REFUSED_WITNESS_ON_DISK;
-    if (lower_level == FL__LEVEL_FIRST)
+    if (hello->level == FL__LEVEL_FIRST || fl__level_known(node) == FL__LEVEL_FIRST)
         return FL__REFUSED_WITNESS_NO_SNAPSHOTS; /* See fl__level_known(). */
-    return lower_level < FL__LEVEL_WITNESSES ? FL__REFUSED_WITNESS_VERSION : FL__REFUSED_NOT;
+    return FL__REFUSED_NOT;
 }
 
 enum fl__refusal fl__founding_check(struct fl_node *node, const struct fl__hello *hello,

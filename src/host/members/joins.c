@@ -136,10 +136,6 @@ void fl__joins_answer(struct fl_node *node, const struct fl__hello *question, st
     /* A joining node needs it to check the members' certificates, and a restored one to explain its wait. */
     if ((node->joins && question->is_unused) || question->is_newly_restored)
         fl_node_ancestry(node, &answer->ancestry);
-    /* An older leader overlooks the role, and would add a witness as a data node. But it adds no node that
-     * knows only the first level. */
-    if (answer->is_witness && !answer->founded && question->protocol_max < FL__PROTOCOL_WITNESSES)
-        answer->level = FL__LEVEL_FIRST;
     if (node->joins && question->asks_to_join)
         answer->join = take_request(node, question);
     else if (node->joins && question->login.is_shown)

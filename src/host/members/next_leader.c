@@ -28,12 +28,7 @@ static uint32_t judge_configuration(const struct fl__roster *roster, fl_id id)
 
 static uint32_t judge_connection(const struct fl_node *node, const struct fl__slot *slot)
 {
-    uint32_t objections = 0;
-    if (slot->channel->protocol < FL__PROTOCOL_PARTS)
-        objections |= FL__OBJECTION_OLD_VERSION;
-    if (fl__ranking_restarts_in_loop(node, slot))
-        objections |= FL__OBJECTION_RESTARTS;
-    return objections;
+    return fl__ranking_restarts_in_loop(node, slot) ? FL__OBJECTION_RESTARTS : 0;
 }
 
 static uint32_t judge_report(const struct fl__peer_state *state)

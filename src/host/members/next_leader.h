@@ -17,40 +17,38 @@ enum fl__objection {
     FL__OBJECTION_LEAVING = 1 << 1,  /* It is being removed. */
     FL__OBJECTION_JOINING = 1 << 2,  /* It votes only in the new half of a joint configuration. */
     FL__OBJECTION_REPLACED = 1 << 3, /* Another member catches up in order to replace it. */
-    FL__OBJECTION_WITNESS = 1 << 23, /* It has no state, and leads only if it wins an election. */
+    FL__OBJECTION_WITNESS = 1 << 22, /* It has no state, and leads only if it wins an election. */
 
     /* From the connection. If the member is down, none of the later objections is looked for. */
     FL__OBJECTION_DOWN = 1 << 4,
-    FL__OBJECTION_OLD_VERSION = 1 << 5, /* Its protocol has no leadership transfer. */
-    FL__OBJECTION_RESTARTS = 1 << 6,    /* It restarts in a loop: rule 4 of ranking.h. */
+    FL__OBJECTION_RESTARTS = 1 << 5, /* It restarts in a loop: rule 4 of ranking.h. */
 
     /* From the member's STATE frame. */
-    FL__OBJECTION_STARTING = 1 << 7, /* It runs no Raft core yet. */
-    FL__OBJECTION_DRAINED = 1 << 8,
-    FL__OBJECTION_DISK_FULL = 1 << 9,
-    FL__OBJECTION_DISK_HUNG = 1 << 10,
-    FL__OBJECTION_CANNOT_STORE = 1 << 11,   /* For any reason: see fl__peer_state_stores(). */
-    FL__OBJECTION_CANNOT_SUCCEED = 1 << 12, /* It loads or replays, or a fault forbids it to campaign. */
-    FL__OBJECTION_UNFIT = 1 << 13,          /* One of its faults forbids it to lead. */
+    FL__OBJECTION_STARTING = 1 << 6, /* It runs no Raft core yet. */
+    FL__OBJECTION_DRAINED = 1 << 7,
+    FL__OBJECTION_DISK_FULL = 1 << 8,
+    FL__OBJECTION_DISK_HUNG = 1 << 9,
+    FL__OBJECTION_CANNOT_STORE = 1 << 10,   /* For any reason: see fl__peer_state_stores(). */
+    FL__OBJECTION_CANNOT_SUCCEED = 1 << 11, /* It loads or replays, or a fault forbids it to campaign. */
+    FL__OBJECTION_UNFIT = 1 << 12,          /* One of its faults forbids it to lead. */
 
     /* From a comparison with this node and the other voters. */
-    FL__OBJECTION_LESS_FIT = 1 << 14,      /* It is certainly unfit, and this node is fit. */
-    FL__OBJECTION_FEWER_LINKS = 1 << 15,   /* It is connected to fewer members than this node is. */
-    FL__OBJECTION_RANKS_LOWER = 1 << 16,   /* See fl__ranking_compare(). */
-    FL__OBJECTION_TOO_SLOW = 1 << 17,      /* Its disk is slow, and a majority's are fast. */
-    FL__OBJECTION_STATE_DIFFERS = 1 << 18, /* See integrity/compare_states.h. */
+    FL__OBJECTION_LESS_FIT = 1 << 13,      /* It is certainly unfit, and this node is fit. */
+    FL__OBJECTION_FEWER_LINKS = 1 << 14,   /* It is connected to fewer members than this node is. */
+    FL__OBJECTION_RANKS_LOWER = 1 << 15,   /* See fl__ranking_compare(). */
+    FL__OBJECTION_TOO_SLOW = 1 << 16,      /* Its disk is slow, and a majority's are fast. */
+    FL__OBJECTION_STATE_DIFFERS = 1 << 17, /* See integrity/compare_states.h. */
 
     /* From the replication of the log. These have a meaning only on a leader. */
-    FL__OBJECTION_SILENT = 1 << 19,        /* It has not answered for an election time-out. */
-    FL__OBJECTION_STOPPED = 1 << 20,       /* Its log contradicts a committed entry. */
-    FL__OBJECTION_NOT_STREAMING = 1 << 21, /* Its progress is not FL_PROGRESS_STREAM. */
-    FL__OBJECTION_FAR_BEHIND = 1 << 22,    /* It lacks compacted entries, or more than a window of entries. */
+    FL__OBJECTION_SILENT = 1 << 18,        /* It has not answered for an election time-out. */
+    FL__OBJECTION_STOPPED = 1 << 19,       /* Its log contradicts a committed entry. */
+    FL__OBJECTION_NOT_STREAMING = 1 << 20, /* Its progress is not FL_PROGRESS_STREAM. */
+    FL__OBJECTION_FAR_BEHIND = 1 << 21,    /* It lacks compacted entries, or more than a window of entries. */
 };
 
 /* The member could not accept the leadership, by its connection and its own report. */
 #define FL__OBJECTIONS_UNAVAILABLE                                                                           \
-    (FL__OBJECTION_DOWN | FL__OBJECTION_OLD_VERSION | FL__OBJECTION_STARTING | FL__OBJECTION_DRAINED |       \
-     FL__OBJECTION_DISK_FULL)
+    (FL__OBJECTION_DOWN | FL__OBJECTION_STARTING | FL__OBJECTION_DRAINED | FL__OBJECTION_DISK_FULL)
 /* The member would not have the whole log soon. The core refuses a transfer to it. */
 #define FL__OBJECTIONS_LAGGING                                                                               \
     (FL__OBJECTION_SILENT | FL__OBJECTION_STOPPED | FL__OBJECTION_NOT_STREAMING | FL__OBJECTION_FAR_BEHIND)

@@ -1,10 +1,9 @@
 /* poll.c - asks all other members a question, and collects their answers: see poll.h.
  *
  * Invariants:
- *   P1  Only a connection of FL__PROTOCOL_POLLS or later carries a question.
- *   P2  An answer counts only on the connection that has carried the question, and only once.
- *   P3  No open poll waits for a member that is silent or not connected, beyond the next flush.
- *   P4  A node answers only members of its configuration. Other nodes get an empty answer. */
+ *   P1  An answer counts only on the connection that has carried the question, and only once.
+ *   P2  No open poll waits for a member that is silent or not connected, beyond the next flush.
+ *   P3  A node answers only members of its configuration. Other nodes get an empty answer. */
 #include "host/members/poll.h"
 
 #include "host/common/deadline.h"
@@ -118,12 +117,6 @@ enum fl__poll_reach fl__poll_reach(const struct fl_node *node)
 {
     if (node->is_closing)
         return FL__POLL_UNREACHABLE;
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        const struct fl__channel *channel = channel_of(slot);
-        if (channel && channel->protocol < FL__PROTOCOL_POLLS && is_member(node, slot))
-            return FL__POLL_UNREACHABLE;
-    }
     return count_asked_members(node) == 0 ? FL__POLL_ALONE : FL__POLL_POSSIBLE;
 }
 
@@ -138,11 +131,11 @@ static void leave_out(struct fl__polls *polls, uint32_t slot)
     }
 }
 
-/* Returns the slot's link, after noticing whether its connection has ended or was replaced (P2). */
+/* Returns the slot's link, after noticing whether its connection has ended or was replaced (P1). */
 static struct link *update_link(struct fl_node *node, uint32_t slot)
 {
     const struct fl__channel *channel = channel_of(&node->transport.slots[slot]);
-    const uint64_t number = channel && channel->protocol >= FL__PROTOCOL_POLLS ? channel->number : 0;
+    const uint64_t number = channel ? channel->number : 0;
     struct link *link = &node->polls->links[slot];
     if (link->channel != number) {
         leave_out(node->polls, slot);
@@ -176,7 +169,7 @@ static bool send_in_pieces(struct fl__channel *channel, struct fl__poll_frame pi
 static bool send_whole(struct fl__channel *channel, enum fl__frame_kind kind, uint64_t number,
                        struct fl_io_buffer bytes)
 {
-    fl_assert(channel->protocol >= FL__PROTOCOL_POLLS && bytes.size <= FL__POLL_SIZE_MAX); /* P1 */
+    fl_assert(bytes.size <= FL__POLL_SIZE_MAX);
     const struct fl__poll_frame whole = {
         .kind = kind, .number = number, .total_size = bytes.size, .data = bytes.data, .size = bytes.size};
     if (bytes.size > SHORT_SIZE)
@@ -209,7 +202,7 @@ static void answer_question(struct fl_node *node, struct fl__slot *slot, uint64_
     const bool is_probe = question.size == 0;
     size_t size = 0;
     void *answer = NULL;
-    if (!is_probe && is_member(node, slot)) /* P4 */
+    if (!is_probe && is_member(node, slot)) /* P3 */
         answer = polls->hooks->answer(polls->context, question, &size);
     const bool is_sent = answer && send_whole(slot->channel, FL__FRAME_POLL_ANSWER, number,
                                               (struct fl_io_buffer){answer, size});
@@ -273,7 +266,7 @@ static void hear_answer(struct fl_node *node, uint32_t slot, uint64_t number, st
 int fl__poll_take(struct fl_node *node, struct fl__slot *slot, const struct fl__frame *frame)
 {
     struct fl__poll_frame piece;
-    if (slot->channel->protocol < FL__PROTOCOL_POLLS || fl__poll_frame_get(frame, &piece) != FL_OK)
+    if (fl__poll_frame_get(frame, &piece) != FL_OK)
         return FL_EMESSAGE;
     if (!node->polls || !channel_of(slot))
         return FL_OK;

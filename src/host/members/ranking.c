@@ -17,24 +17,17 @@ static enum fitness fitness_of(const struct fl__peer_health *health)
     return health->can_pass_on ? UNFIT_BUT_PASSES_ON : UNFIT;
 }
 
-static uint32_t reach_of(const struct fl_node *node, const struct fl__peer_health *health)
-{
-    if (health->reach == 0) /* An older release reports no reach. It counts as this node's equal. */
-        return node->transport.state.health.reach;
-    return health->reach;
-}
-
 int fl__ranking_compare(const struct fl_node *node, const struct fl__slot *slot)
 {
     const struct fl__peer_health *own = &node->transport.state.health, *other = &slot->state.health;
     if (fitness_of(other) != fitness_of(own))
         return (int)fitness_of(other) - (int)fitness_of(own);
-    return (int)reach_of(node, other) - (int)reach_of(node, own);
+    return (int)other->reach - (int)own->reach;
 }
 
 bool fl__ranking_has_fewer_links(const struct fl_node *node, const struct fl__slot *slot)
 {
-    return reach_of(node, &slot->state.health) < node->transport.state.health.reach;
+    return slot->state.health.reach < node->transport.state.health.reach;
 }
 
 bool fl__ranking_restarts_in_loop(const struct fl_node *node, const struct fl__slot *slot)
@@ -80,7 +73,7 @@ struct fl__rank fl__ranking_rank(const struct fl_node *node, const struct fl__sl
         !fl__ranking_is_too_slow(node, slot),      /* Rule 3. */
         !fl__ranking_restarts_in_loop(node, slot), /* Rule 4. */
         fitness_of(health),                        /* Rule 5. */
-        reach_of(node, health),                    /* Rule 5. */
+        health->reach,                             /* Rule 5. */
         is_peer_fast(node, slot),                  /* Rule 6. */
         is_favourite(node, slot),                  /* Rule 7. */
         match,                                     /* Rule 8. */

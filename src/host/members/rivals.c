@@ -99,9 +99,9 @@ static void note_hello(struct fl_node *node, struct listed *listed, const struct
                         !fl__lineages_differ(hello->edition.lineage, node->roster.lineage);
     if (!hello->founded || is_own || is_predecessor(node, hello) || is_connected(node, listed)) {
         listed->is_rival = false;
-    } else if (fl__hello_has_leader(hello) || hello->is_newly_restored) {
+    } else if (!hello->is_leaderless || hello->is_newly_restored) {
         listed->is_rival = true;
-        listed->has_leader = fl__hello_has_leader(hello);
+        listed->has_leader = !hello->is_leaderless;
         listed->heard_at = fl__node_now(node);
         if (!hello->is_question) /* Only the answer to a probe has the ancestry. */
             listed->has_same_source = has_same_source(&hello->ancestry, &node->roster.ancestry);

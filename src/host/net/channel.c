@@ -154,7 +154,7 @@ static bool begin_part(struct fl__channel *channel, const uint8_t *header, size_
 {
     size_t size;
     int result = fl__frame_open_part(header, frame_size, &size);
-    if (result != FL_OK || (size > 0 && channel->protocol < FL__PROTOCOL_PARTS)) {
+    if (result != FL_OK) {
         break_channel(channel, FL_EMESSAGE);
         return false;
     }

@@ -21,34 +21,35 @@
  *
  * STATE follows the greeting, and each change.
  *     0  1  flags: 1 takes part, 2 founded, 4 its disk is full, 8 it is drained, 16 it wants a snapshot,
- *           32 somebody listens there, 64 it has found damage; since 0.4.0: 128 a snapshot is being saved
- *     1  1  enum fl__free_space; with what follows, absent in earlier releases
+ *           32 somebody listens there, 64 it has found damage, 128 a snapshot is being saved
+ *     1  1  enum fl__free_space
  *     2  8  index of the snapshot that it is receiving; 0: none
- *    10  8  index of the fatal entry at which it has stopped; 0: none. From here on new at level 8
- *    18  1  flags: 1 it had applied that entry before, 2 the entry holds no command, 4 it awaits a repair;
- *           from level 16 on: 8 it wants a comparison of states
+ *    10  8  index of the fatal entry at which it has stopped; 0: none
+ *    18  1  flags: 1 it had applied that entry before, 2 the entry holds no command, 4 it awaits a repair,
+ *           8 it wants a comparison of states
  *    19  8  index of the newest committed configuration that decided a skip; 0: none
- *    27  1  enum fl_obstacle. From here on new at level 11
+ *    27  1  enum fl_obstacle
  *    28  -  text: its zone; may be empty
  *     -  1  flags: 1 its disk hangs, 2 it is unfit to lead, 4 it lacks a good state, 8 it cannot catch
- *           up, 16 it is unfit but could hand over; after 0.9.0: 32 it leads one of many groups, and
- *           sends STATE again when that ends; since 0.11.0: 64 its state differs from a connected member's,
- *           128 it is a witness without a fault that forbids it to lead. From here on new in 0.7.0
+ *           up, 16 it is unfit but could hand over, 32 it leads one of many groups, and
+ *           sends STATE again when that ends, 64 its state differs from a connected member's,
+ *           128 it is a witness without a fault that forbids it to lead
  *     -  1  the number of members that it reaches, itself included
  *     -  4  the time of a sync on its disk, in milliseconds; 0: that disk is fast
  *     -  4  if it leads, the longest such time that its peers report; else 0
- *     -  4  the bytes of entries that its log has room for; 0: no limit. From here on absent up to 0.9.0
+ *     -  4  the bytes of entries that its log has room for; 0: no limit
  *     -  4  if it leads, the room that a waiting command needs; else 0
  *     -  1  enum fl_resource: what it lacks, if its disk counts as full
  *     -  1  1 if its disk has just refused more room; else 0
  *     -  8  the entry up to which it has stored the committed log, at least
- *     -  8  the last entry that it has applied. Absent up to 0.10.0
- *     -  1  1 if it probes client addresses, and expects probes; else 0. From here on absent up to 0.10.0
+ *     -  8  the last entry that it has applied
+ *     -  1  1 if it probes client addresses, and expects probes; else 0
  *     -  8  a hash of the ids in its configuration, in their order; 0 if it has no results
  *     -  2  bit k: it connects to the client address of member k of that configuration
  *     -  2  bit k: it fails to connect to that address
  *     -  4  its apply window, in entries after that one; 0: no limit
  *     -  1  1 if it could not succeed a dead leader; else 0
+ *     -  1  the size of a server's local values, then those; absent in protocol 9
  *
  * PING has no meta: an idle connection shows that it lives.
  *
@@ -341,59 +342,44 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *ou
                                    .listens = flags & 32,
                                    .has_damage = flags & 64,
                                    .is_saving = flags & 128};
-    if (cursor.left > 0) {
-        const uint64_t space = fl__cursor_number(&cursor, 1);
-        out->space = space <= FL__SPACE_AMPLE ? (enum fl__free_space)space : FL__SPACE_LITTLE;
-        out->receiving = fl__cursor_number(&cursor, 8);
-    }
-    if (cursor.left > 0) {
-        out->halt.index = fl__cursor_number(&cursor, 8);
-        flags = fl__cursor_number(&cursor, 1);
-        out->halt.was_applied = flags & 1;
-        out->halt.is_tick = flags & 2;
-        out->awaits_repair = flags & 4;
-        out->wants_comparison = flags & 8;
-        out->skip_decided = fl__cursor_number(&cursor, 8);
-    }
-    if (cursor.left > 0) { /* A later version may know more obstacles, and allow more in a zone. */
-        const uint64_t obstacle = fl__cursor_number(&cursor, 1);
-        const bool is_known = obstacle <= FL_OBSTACLE_NO_QUORUM || obstacle == FL_OBSTACLE_CLIENT_PORT;
-        out->obstacle = is_known ? (enum fl_obstacle)obstacle : FL_OBSTACLE_UNKNOWN;
-        fl__cursor_text(&cursor, out->zone, sizeof out->zone);
-        if (!fl__options_is_name(out->zone))
-            memset(out->zone, 0, sizeof out->zone);
-    }
-    if (cursor.left > 0) {
-        flags = fl__cursor_number(&cursor, 1);
-        out->health.is_hung = flags & 1;
-        out->health.is_unfit = flags & 2;
-        out->health.lacks_state = flags & 4;
-        out->health.state_differs = flags & 64;
-        out->health.is_sound_witness = flags & 128;
-        out->health.cannot_catch_up = flags & 8;
-        out->health.can_pass_on = flags & 16;
-        out->leads = flags & 32;
-        out->health.reach = (uint32_t)fl__cursor_number(&cursor, 1);
-        out->health.sync_us = fl__cursor_number(&cursor, 4) * 1000;
-        out->health.peer_sync_us = fl__cursor_number(&cursor, 4) * 1000;
-    }
-    if (cursor.left > 0) {
-        out->room = (uint32_t)fl__cursor_number(&cursor, 4);
-        out->wanted_room = (uint32_t)fl__cursor_number(&cursor, 4);
-        const uint64_t lacks = fl__cursor_number(&cursor, 1);
-        out->lacks = lacks <= FL_RESOURCE_PERMISSION ? (enum fl_resource)lacks : FL_RESOURCE_SPACE;
-        out->is_room_final = fl__cursor_number(&cursor, 1) & 1;
-    }
-    if (cursor.left > 0)
-        out->stored = fl__cursor_number(&cursor, 8);
-    if (cursor.left > 0)
-        out->applied = fl__cursor_number(&cursor, 8);
-    if (cursor.left > 0)
-        get_client_probes(&cursor, &out->client_probes);
-    if (cursor.left > 0) {
-        out->health.apply_window = (uint32_t)fl__cursor_number(&cursor, 4);
-        out->health.cannot_succeed = fl__cursor_number(&cursor, 1) & 1;
-    }
+    out->space = fl__cursor_number(&cursor, 1) == FL__SPACE_AMPLE ? FL__SPACE_AMPLE : FL__SPACE_LITTLE;
+    out->receiving = fl__cursor_number(&cursor, 8);
+    out->halt.index = fl__cursor_number(&cursor, 8);
+    flags = fl__cursor_number(&cursor, 1);
+    out->halt.was_applied = flags & 1;
+    out->halt.is_tick = flags & 2;
+    out->awaits_repair = flags & 4;
+    out->wants_comparison = flags & 8;
+    out->skip_decided = fl__cursor_number(&cursor, 8);
+    /* A later version may know more obstacles, and allow more in a zone. */
+    const uint64_t obstacle = fl__cursor_number(&cursor, 1);
+    const bool is_known = obstacle <= FL_OBSTACLE_NO_QUORUM || obstacle == FL_OBSTACLE_CLIENT_PORT;
+    out->obstacle = is_known ? (enum fl_obstacle)obstacle : FL_OBSTACLE_UNKNOWN;
+    fl__cursor_text(&cursor, out->zone, sizeof out->zone);
+    if (!fl__options_is_name(out->zone))
+        memset(out->zone, 0, sizeof out->zone);
+    flags = fl__cursor_number(&cursor, 1);
+    out->health.is_hung = flags & 1;
+    out->health.is_unfit = flags & 2;
+    out->health.lacks_state = flags & 4;
+    out->health.state_differs = flags & 64;
+    out->health.is_sound_witness = flags & 128;
+    out->health.cannot_catch_up = flags & 8;
+    out->health.can_pass_on = flags & 16;
+    out->leads = flags & 32;
+    out->health.reach = (uint32_t)fl__cursor_number(&cursor, 1);
+    out->health.sync_us = fl__cursor_number(&cursor, 4) * 1000;
+    out->health.peer_sync_us = fl__cursor_number(&cursor, 4) * 1000;
+    out->room = (uint32_t)fl__cursor_number(&cursor, 4);
+    out->wanted_room = (uint32_t)fl__cursor_number(&cursor, 4);
+    const uint64_t lacks = fl__cursor_number(&cursor, 1);
+    out->lacks = lacks <= FL_RESOURCE_PERMISSION ? (enum fl_resource)lacks : FL_RESOURCE_SPACE;
+    out->is_room_final = fl__cursor_number(&cursor, 1) & 1;
+    out->stored = fl__cursor_number(&cursor, 8);
+    out->applied = fl__cursor_number(&cursor, 8);
+    get_client_probes(&cursor, &out->client_probes);
+    out->health.apply_window = (uint32_t)fl__cursor_number(&cursor, 4);
+    out->health.cannot_succeed = fl__cursor_number(&cursor, 1) & 1;
     if (cursor.left > 0)
         get_local_values(&cursor, &out->local_values);
     return cursor.failed ? FL_EMESSAGE : FL_OK;

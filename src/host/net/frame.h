@@ -98,7 +98,7 @@ struct fl__hello {
     fl_term term;
     char name[FL_NAME_MAX];
     char target[FL_NAME_MAX]; /* The name of the dialled member; empty in an answer. */
-    uint32_t level;           /* The highest level that the sender supports; 0: not sent, which means 1. */
+    uint32_t level;           /* The highest level that the sender supports. */
     char client[FL_ADDRESS_MAX];
     bool is_question;             /* A probe: the sender wants only the answering greeting. */
     char address[FL_ADDRESS_MAX]; /* The sender's peer address; empty: not sent. */
@@ -107,29 +107,28 @@ struct fl__hello {
     uint64_t pass;                /* A secret for members only: see fl_node_options; 0: none. */
     uint16_t any_port;            /* The sender's peer port, if it listens on all addresses; else 0. */
     char seen_host[FL__HOST_MAX]; /* The receiver's IP address, as the sender sees it; may be empty. */
-    /* For members/discovery_rules.c. Earlier versions say none of this. */
+    /* For members/discovery_rules.c. */
     bool is_unused;     /* The sender's directory has no identity yet. */
     bool only_joins;    /* It takes part in no bootstrap, and has no log, or one that does not name it yet. */
     bool is_leaderless; /* It knows no leader. */
     uint64_t list_hash; /* Of the members with which it would bootstrap; 0: it does not say. */
     bool is_on_disk;    /* Its machine has called fl_node_on_disk(). */
-    /* Since 0.7.0. */
     bool has_served_beside_successor; /* See node/succession.c. */
     char application[FL_NAME_MAX];    /* Empty: not sent. */
-    /* Since 0.8.0. The first two are of a probe, the others of its answer. */
+    /* The first two are of a probe, the others of its answer. */
     bool asks_to_join, joins_as_learner;
     struct fl__join_answer join;
     struct fl_ancestry ancestry; /* If it does not fit, the oldest and the newest ids are sent. */
-    bool is_newly_restored;      /* Since 0.9.0: see members/rivals.h. */
-    uint32_t script_hash;        /* Since 0.10.0: see common/machine_report.h. 0: not sent. */
-    bool is_witness;             /* Since 0.11.0. */
-    /* Since 0.12.0, of a probe. */
+    bool is_newly_restored;      /* See members/rivals.h. */
+    uint32_t script_hash;        /* See common/machine_report.h. 0: not sent. */
+    bool is_witness;
+    /* Of a probe, from FL__PROTOCOL_LOGINS on. */
     bool only_adds; /* The request to join must not replace a member of the same name. */
     struct fl__join_login login;
     bool is_certified; /* Not sent: greeting.c notes that the sender has shown a member's certificate. */
 };
-/* Whether the sender says that it has a leader. Versions before 0.3.0 say nothing about that. */
-bool fl__hello_has_leader(const struct fl__hello *hello);
+/* Whether the sender can connect to this node. A probe is answered, and its answer is read, in any case. */
+bool fl__hello_shares_protocol(const struct fl__hello *hello);
 void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello);
 FL_MUST_USE int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out);
 
@@ -155,8 +154,7 @@ enum fl__refusal {
     FL__REFUSED_SNAPSHOTS = 16, /* The two differ in `is_on_disk`. */
     FL__REFUSED_APPLICATION = 17,
     FL__REFUSED_LINEAGE = 18, /* The two clusters have the same id, but were bootstrapped separately. */
-    /* One of the two is a witness, and the other one: */
-    FL__REFUSED_WITNESS_VERSION = 19,      /* runs a version without witnesses; */
+    /* 19 is not used. One of the two is a witness, and the other one: */
     FL__REFUSED_WITNESS_NO_SNAPSHOTS = 20, /* has a state machine without snapshot functions; */
     FL__REFUSED_WITNESS_ON_DISK = 21,      /* keeps its state on disk. */
 };
@@ -169,7 +167,6 @@ void fl__frame_put_refuse(struct fl__buffer *out, enum fl__refusal why, const ui
 FL_MUST_USE int fl__frame_get_refuse(const struct fl__frame *frame, struct fl__refuse *out);
 
 enum fl__free_space {
-    FL__SPACE_UNTOLD = 0, /* An earlier release, which as a leader looks only at its own disk. */
     FL__SPACE_LITTLE = 1, /* Or not measured. */
     FL__SPACE_AMPLE = 2,
 };
@@ -179,11 +176,11 @@ struct fl__halt {
     bool was_applied; /* It had applied the entry in an earlier process. */
     bool is_tick;     /* The entry is no command, or is skipped already. */
 };
-/* How well a member could lead: see node/sync_time.h and placement/handover.h. All zero up to 0.6.0. */
+/* How well a member could lead: see node/sync_time.h and placement/handover.h. */
 struct fl__peer_health {
     fl_time_us sync_us;      /* The time of a sync on its disk; 0: that disk is fast. */
     fl_time_us peer_sync_us; /* On a leader: the longest such time that its peers report. */
-    uint32_t reach;          /* The members to which it is connected, and itself; 0: not reported. */
+    uint32_t reach;          /* The members to which it is connected, and itself. */
     uint32_t apply_window;   /* In entries, after `applied`: see placement/apply_window.h. 0: no limit. */
     bool cannot_succeed;     /* It could not take over from a dead leader, even without a backlog. */
     bool is_hung;            /* Its disk makes no progress. */
@@ -194,7 +191,7 @@ struct fl__peer_health {
     bool cannot_catch_up;    /* It needs a snapshot, and has failed to store one. */
     bool can_pass_on;        /* It is unfit, but could pass the leadership on. */
 };
-/* The results of a voter's probes: see placement/client_probe.h. All zero up to 0.10.0. */
+/* The results of a voter's probes: see placement/client_probe.h. */
 struct fl__client_probes {
     uint64_t roster_hash; /* fl__roster_hash_ids() of the configuration to which the bits refer. */
     uint16_t reached,
@@ -212,7 +209,7 @@ struct fl__peer_state {
     bool takes_part, founded;
     bool is_full;                    /* Its disk is nearly full. */
     bool is_drained, wants_snapshot; /* See fl_node_drain(), and snapshot/marker_request.c. */
-    bool wants_comparison;           /* From level 16 on: see integrity/result_mismatch.h. */
+    bool wants_comparison;           /* See integrity/result_mismatch.h. */
     /* It saves a snapshot; or it leads, and a member does. See missed_marker.h. */
     bool is_saving;
     bool listens;              /* A client there waits for others' commands: fl_node_listen(). */

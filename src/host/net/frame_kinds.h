@@ -8,18 +8,15 @@
 
 #include <stdbool.h>
 
-#define FL__PROTOCOL_MIN 1
+#define FL__PROTOCOL_MIN 9 /* That of the previous release. */
 #define FL__PROTOCOL_MAX 10
-#define FL__PROTOCOL_PARTS 2     /* From here on there are PART, MOVING and CLOCKS, and FL_MSG_CAMPAIGN. */
-#define FL__PROTOCOL_REPAIR 3    /* From here on there are WANT and HAVE. */
-#define FL__PROTOCOL_VIEWS 4     /* From here on there are VIEW_ASK, VIEW and CHECKSUM. */
-#define FL__PROTOCOL_INTEGRITY 5 /* From here on there is SUMMARY. */
-#define FL__PROTOCOL_ADMIN 6     /* From here on there are ADMIN and ADMIN_REPLY. */
-#define FL__PROTOCOL_SLEEP 7     /* From here on groups have SLEEP and WAKE, and need no PING. */
-#define FL__PROTOCOL_RELEASES 8  /* From here on there is RELEASE. */
-#define FL__PROTOCOL_POLLS 9     /* From here on there are POLL and POLL_ANSWER. */
-#define FL__PROTOCOL_WITNESSES 9 /* From here on a HELLO can announce a witness. */
-#define FL__PROTOCOL_LOGINS 10   /* From here on a HELLO can carry the login of a joining server. */
+#define FL__PROTOCOL_LOGINS 10 /* From here on a HELLO can carry the login of a joining server. */
+
+/* What the operator of two nodes without a common protocol is told. */
+#define FL__PROTOCOLS_DIFFER                                                                                   \
+    "the two versions have no protocol in common. Either go back to the older one, and upgrade one node at a " \
+    "time through each release from 0.11.0 on, with `fairlead upgrade finish` after each; or stop all nodes, " \
+    "copy their directories, and start all with the newer version"
 
 /* Each row has the name, the number in the frame's header, whether bodies may follow the meta, and whether
  * the frame may travel in parts (large_frames.h). */

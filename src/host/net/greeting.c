@@ -102,9 +102,6 @@ void fl__greeting_send(struct fl__transport *transport, struct fl__channel *chan
 #define LINEAGES_DIFFER                                                                                      \
     "the two nodes belong to different clusters with the same id: one was probably created by accident, "    \
     "from empty directories. Keep all directories, and run `fairlead doctor`"
-#define WITNESS_VERSION                                                                                      \
-    "one of the two nodes is a witness, and the other runs a version before 0.11.0, which has no "           \
-    "witnesses; upgrade that node"
 #define WITNESS_NO_SNAPSHOTS                                                                                 \
     "one of the two nodes is a witness, which needs snapshots, and the state machine of the other has "      \
     "none; call fl_node_snapshots(), or run a data node in place of the witness"
@@ -117,7 +114,7 @@ static const char *why_we_refuse(enum fl__refusal why)
 {
     switch (why) {
     case FL__REFUSED_VERSION:
-        return "the two nodes have no protocol version in common; upgrade the older one";
+        return FL__PROTOCOLS_DIFFER;
     case FL__REFUSED_CLUSTER:
         return CLUSTERS_DIFFER;
     case FL__REFUSED_NOT_MEMBER:
@@ -154,8 +151,6 @@ static const char *why_we_refuse(enum fl__refusal why)
         return APPLICATIONS_DIFFER;
     case FL__REFUSED_LINEAGE:
         return LINEAGES_DIFFER;
-    case FL__REFUSED_WITNESS_VERSION:
-        return WITNESS_VERSION;
     case FL__REFUSED_WITNESS_NO_SNAPSHOTS:
         return WITNESS_NO_SNAPSHOTS;
     case FL__REFUSED_WITNESS_ON_DISK:
@@ -171,7 +166,7 @@ static const char *why_it_refuses(enum fl__refusal why)
 {
     switch (why) {
     case FL__REFUSED_VERSION:
-        return "the two nodes have no protocol version in common; upgrade the older one";
+        return FL__PROTOCOLS_DIFFER;
     case FL__REFUSED_CLUSTER:
         return CLUSTERS_DIFFER;
     case FL__REFUSED_NOT_MEMBER:
@@ -210,8 +205,6 @@ static const char *why_it_refuses(enum fl__refusal why)
         return APPLICATIONS_DIFFER;
     case FL__REFUSED_LINEAGE:
         return LINEAGES_DIFFER;
-    case FL__REFUSED_WITNESS_VERSION:
-        return WITNESS_VERSION;
     case FL__REFUSED_WITNESS_NO_SNAPSHOTS:
         return WITNESS_NO_SNAPSHOTS;
     case FL__REFUSED_WITNESS_ON_DISK:
@@ -255,7 +248,6 @@ static enum fl_refusal public_refusal(enum fl__refusal why)
     switch (why) {
     case FL__REFUSED_VERSION:
     case FL__REFUSED_LEVEL:
-    case FL__REFUSED_WITNESS_VERSION:
         return FL_REFUSAL_VERSION;
     case FL__REFUSED_WITNESS_NO_SNAPSHOTS:
     case FL__REFUSED_WITNESS_ON_DISK:
@@ -313,21 +305,6 @@ static bool is_worth_a_line(struct fl__transport *transport, struct fl__slot *sl
     return due;
 }
 
-/* Older versions have no words for some, but for others they have: "upgrade the older". */
-static enum fl__refusal in_words_of(const struct fl__hello *hello, enum fl__refusal why)
-{
-    /* Not FL__REFUSED_LEVEL, whose text says that the cluster has changed its formats. */
-    if (why == FL__REFUSED_WITNESS_VERSION && hello->protocol_max < FL__PROTOCOL_WITNESSES)
-        return FL__REFUSED_VERSION;
-    if (why == FL__REFUSED_SUCCESSOR && hello->level < FL__LEVEL_SUCCESSOR)
-        return FL__REFUSED_CLUSTER;
-    if (why == FL__REFUSED_LINEAGE && hello->level < FL__LEVEL_LINEAGE)
-        return FL__REFUSED_CLUSTER;
-    if (why > FL__REFUSED_LEVEL && why < FL__REFUSED_SNAPSHOTS && hello->level < FL__LEVEL_MEMBERS)
-        return FL__REFUSED_NOT_MEMBER;
-    return why == FL__REFUSED_LEVEL && hello->level == FL__LEVEL_FIRST ? FL__REFUSED_VERSION : why;
-}
-
 /* No alarm: on_duplicate() decides whether the one is; and while a member is replaced, its successor is often
  * found at its address. */
 static bool is_silent(enum fl__refusal why)
@@ -379,7 +356,7 @@ static void refuse(struct fl__transport *transport, struct fl__channel *channel,
     struct fl__hello self = {0};
     transport->events->fill_hello(transport->context, &self);
     if (control)
-        fl__frame_put_refuse(control, in_words_of(hello, why), self.cluster_id);
+        fl__frame_put_refuse(control, why, self.cluster_id);
     fl__channel_finish(channel, transport->io->vtable->now(transport->io) + FINISH_MAX_US);
     struct fl__slot *own = channel->slot;
     if ((own || slot) && !is_early(hello, why))
@@ -531,7 +508,7 @@ static void establish(struct fl__transport *transport, struct fl__slot *slot, st
     fl__address_hints_hear(slot, channel, hello);
     slot->edition = hello->edition;
     slot->had_leader = !hello->is_leaderless;
-    slot->is_of_working_cluster = fl__hello_has_leader(hello) || hello->has_served_beside_successor;
+    slot->is_of_working_cluster = slot->had_leader || hello->has_served_beside_successor;
     if (slot->boot != 0 && slot->boot != hello->boot) {
         slot->restarted_at[1] = slot->restarted_at[0];
         slot->restarted_at[0] = transport->io->vtable->now(transport->io);
@@ -555,7 +532,7 @@ static void establish(struct fl__transport *transport, struct fl__slot *slot, st
 static enum fl__refusal check(struct fl__transport *transport, const struct fl__channel *channel,
                               struct fl__slot *slot, const struct fl__hello *hello)
 {
-    if (hello->protocol_max < FL__PROTOCOL_MIN || hello->protocol_min > FL__PROTOCOL_MAX)
+    if (!fl__hello_shares_protocol(hello))
         return FL__REFUSED_VERSION;
     enum fl__refusal why = transport->events->check(transport->context, hello, slot);
     if (why != FL__REFUSED_NOT)

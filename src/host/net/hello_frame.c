@@ -4,14 +4,14 @@
  *     0  8  "FAIRLEAD"
  *     8  2  lowest protocol
  *    10  2  highest protocol
- *    12  4  flags: 1 founded, 2 only asks who is there; since 0.3.0: 4 its directory is unused, 8 it only
- *           joins, 16 it knows no leader; since 0.5.0: 32 its state machine keeps its state on disk;
- *           since 0.7.0: 64 it has had a leader while a successor of its cluster ran;
- *           since 0.8.0: 128 it asks to be added, 256 as a learner, 512 the fields for a joining node follow;
- *           since 0.9.0: 1024 it was restored or recovered, and has not served yet;
- *           since 0.10.0: 2048 a script hash follows; since 0.11.0: 4096 it is a witness;
- *           since 0.12.0: 8192 a login follows, 16384 it asks to replace no member, 32768 a member's name
- *           follows
+ *    12  4  flags: 1 founded, 2 only asks who is there, 4 its directory is unused, 8 it only joins,
+ *           16 it knows no leader, 32 its state machine keeps its state on disk,
+ *           64 it has had a leader while a successor of its cluster ran,
+ *           128 it asks to be added, 256 as a learner, 512 the fields for a joining node follow,
+ *           1024 it was restored or recovered, and has not served yet, 2048 a script hash follows,
+ *           4096 it is a witness;
+ *           from protocol 10 on: 8192 a login follows, 16384 it asks to replace no member,
+ *           32768 a member's name follows
  *    16 16  cluster id
  *    32  8  incarnation
  *    40  8  boot nonce
@@ -19,24 +19,27 @@
  *    56  -  text: the sender's name
  *     -  -  text: whom it believes to reach; empty if it did not dial
  *     -  -  text: its address for clients; may be empty
- *     -  2  the highest level that it knows (level.c); the first release does not say it, which means 1
- *     -  -  text: the address of its peer port; with what follows, unknown before level 3
+ *     -  2  the highest level that it knows (level.c)
+ *     -  -  text: the address of its peer port
  *     -  8  of the members that it works with: the entry's term,
  *     -  8  and its index; both 0: it knows none
  *     -  8  the lineage in that entry
  *     -  8  the incarnation that it believes to reach; 0: it knows none
- *     -  8  its pass, for members alone; 0 or absent if it has none, and absent in earlier versions
- *     -  2  its peer port if it listens on all addresses, else 0; with what follows, unknown before level 9
+ *     -  8  its pass, for members alone; 0 or absent if it has none
+ *     -  2  its peer port if it listens on all addresses, else 0
  *     -  -  text: the receiver's IP address, as the sender sees it; may be empty
- *     -  8  a hash of the members with which it would bootstrap; 0 or absent if it would not; new in 0.3.0
- *     -  -  text: its application's name; absent if it has none; new in 0.7.0
+ *     -  8  a hash of the members with which it would bootstrap; 0 or absent if it would not
+ *     -  -  text: its application's name; absent if it has none
  *     -  1  enum fl__join_state; with what follows, only with flag 512
  *     -  2  the result of the request to join, negated
  *     -  1  enum fl_change_refusal
  *     -  1  the number of the cluster's ancestors, then 16 for the id of each
  *     -  4  a server's script hash; only with flag 2048
  *     -  -  text: the SHA-256 of a joining server's password in hexadecimal, or empty; only with flag 8192
- *     -  -  text: the member that the refusal of a request to join is about; only with flag 32768 */
+ *     -  -  text: the member that the refusal of a request to join is about; only with flag 32768
+ *
+ * Empty fields at the end are left out. The decoder also reads the shorter greetings of all older versions,
+ * so that those get a refusal with a reason, and a restored node sees that their cluster still runs. */
 #include "host/net/frame.h"
 
 #include "host/common/options.h"
@@ -63,10 +66,9 @@
 #define HELLO_ONLY_ADDS 16384u
 #define HELLO_NAMES_MEMBER 32768u
 
-bool fl__hello_has_leader(const struct fl__hello *hello)
+bool fl__hello_shares_protocol(const struct fl__hello *hello)
 {
-    return !hello->is_leaderless &&
-           (hello->protocol_max >= FL__PROTOCOL_VIEWS || hello->level >= FL__LEVEL_PLACEMENT);
+    return hello->protocol_max >= FL__PROTOCOL_MIN && hello->protocol_min <= FL__PROTOCOL_MAX;
 }
 
 static size_t size_after_ancestors(const struct fl__hello *hello)
@@ -109,10 +111,9 @@ static int get_for_joiner(struct fl__cursor *cursor, struct fl__hello *out)
 
 void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
 {
-    const bool is_for_joiner =
-        hello->level != 0 && (hello->join.state != FL__JOIN_IGNORED || hello->ancestry.count > 0);
-    const bool has_script_hash = hello->level != 0 && hello->script_hash != 0;
-    const bool has_login = hello->level != 0 && hello->login.is_shown;
+    const bool is_for_joiner = hello->join.state != FL__JOIN_IGNORED || hello->ancestry.count > 0;
+    const bool has_script_hash = hello->script_hash != 0;
+    const bool has_login = hello->login.is_shown;
     const bool names_member = is_for_joiner && hello->join.member[0] != '\0';
     size_t begin = fl__frame_begin(out, FL__FRAME_HELLO);
     fl__buffer_put(out, MAGIC, MAGIC_SIZE);
@@ -136,35 +137,33 @@ void fl__frame_put_hello(struct fl__buffer *out, const struct fl__hello *hello)
     fl__buffer_text(out, hello->name);
     fl__buffer_text(out, hello->target);
     fl__buffer_text(out, hello->client);
-    if (hello->level != 0) {
-        fl__buffer_number(out, hello->level, 2);
-        fl__buffer_text(out, hello->address);
-        fl__buffer_number(out, hello->edition.term, 8);
-        fl__buffer_number(out, hello->edition.index, 8);
-        fl__buffer_number(out, hello->edition.lineage, 8);
-        fl__buffer_number(out, hello->target_id, 8);
-        const bool has_name = hello->application[0] != '\0' || is_for_joiner || has_script_hash || has_login;
-        const bool has_hash = hello->list_hash != 0 || has_name;
-        const bool has_places = hello->any_port != 0 || hello->seen_host[0] != '\0' || has_hash;
-        if (hello->pass != 0 || has_places)
-            fl__buffer_number(out, hello->pass, 8);
-        if (has_places) {
-            fl__buffer_number(out, hello->any_port, 2);
-            fl__buffer_text(out, hello->seen_host);
-        }
-        if (has_hash)
-            fl__buffer_number(out, hello->list_hash, 8);
-        if (has_name)
-            fl__buffer_text(out, hello->application);
-        if (is_for_joiner)
-            put_for_joiner(out, begin, hello);
-        if (has_script_hash)
-            fl__buffer_number(out, hello->script_hash, 4);
-        if (has_login)
-            fl__buffer_text(out, hello->login.hash);
-        if (names_member)
-            fl__buffer_text(out, hello->join.member);
+    fl__buffer_number(out, hello->level, 2);
+    fl__buffer_text(out, hello->address);
+    fl__buffer_number(out, hello->edition.term, 8);
+    fl__buffer_number(out, hello->edition.index, 8);
+    fl__buffer_number(out, hello->edition.lineage, 8);
+    fl__buffer_number(out, hello->target_id, 8);
+    const bool has_name = hello->application[0] != '\0' || is_for_joiner || has_script_hash || has_login;
+    const bool has_hash = hello->list_hash != 0 || has_name;
+    const bool has_places = hello->any_port != 0 || hello->seen_host[0] != '\0' || has_hash;
+    if (hello->pass != 0 || has_places)
+        fl__buffer_number(out, hello->pass, 8);
+    if (has_places) {
+        fl__buffer_number(out, hello->any_port, 2);
+        fl__buffer_text(out, hello->seen_host);
     }
+    if (has_hash)
+        fl__buffer_number(out, hello->list_hash, 8);
+    if (has_name)
+        fl__buffer_text(out, hello->application);
+    if (is_for_joiner)
+        put_for_joiner(out, begin, hello);
+    if (has_script_hash)
+        fl__buffer_number(out, hello->script_hash, 4);
+    if (has_login)
+        fl__buffer_text(out, hello->login.hash);
+    if (names_member)
+        fl__buffer_text(out, hello->join.member);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -201,7 +200,7 @@ int fl__frame_get_hello(const struct fl__frame *frame, struct fl__hello *out)
     fl__cursor_text(&cursor, out->target, sizeof out->target);
     fl__cursor_text(&cursor, out->client, sizeof out->client);
     out->level = cursor.left > 0 ? (uint32_t)fl__cursor_number(&cursor, 2) : FL__LEVEL_FIRST;
-    if (cursor.left > 0) { /* Earlier versions end here. */
+    if (cursor.left > 0) {
         fl__cursor_text(&cursor, out->address, sizeof out->address);
         out->edition.term = fl__cursor_number(&cursor, 8);
         out->edition.index = fl__cursor_number(&cursor, 8);

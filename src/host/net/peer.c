@@ -145,8 +145,7 @@ void fl__slot_stop_dialling(struct fl__slot *slot)
 static bool hear_process(const struct fl__slot *slot, fl_time_us *at)
 {
     const struct fl__channel *channel = slot->channel;
-    return slot->transport->hear_process && channel && channel->protocol >= FL__PROTOCOL_SLEEP &&
-           channel->is_confirmed && !channel->is_closing &&
+    return slot->transport->hear_process && channel && channel->is_confirmed && !channel->is_closing &&
            slot->transport->hear_process(channel->stream, at);
 }
 

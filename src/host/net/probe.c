@@ -2,7 +2,7 @@
  *
  * A leader probes before it adds a member, and before it changes a member's address. A probe is a greeting
  * with the flag `is_question`, and the answer is a greeting too. Neither affects a connection that the two
- * nodes already have. Versions that do not know the flag refuse the greeting, or close the connection.
+ * nodes already have.
  *
  * The transport does the dialling, because it owns all connections. */
 #include "host/net/probe.h"

@@ -31,7 +31,7 @@ struct fl__probe {
     char name[FL_NAME_MAX]; /* The member that is expected there. */
     bool is_answered;
     int result; /* FL_OK: `hello` is the answer. FL_EREFUSED: see `why`. Otherwise the connection's error. */
-    enum fl__refusal why; /* An older version, for example, refuses a probe. */
+    enum fl__refusal why; /* With FL_EREFUSED. */
     struct fl__hello hello;
 };
 

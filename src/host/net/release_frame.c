@@ -1,8 +1,7 @@
 /* release_frame.c - the byte format of RELEASE. Later releases may add bytes at its end.
  *
  * It has the numbers of FIELDS with 8 bytes each, the label as a text, and the sender's release record
- * in the format of level 17. From version 0.11.0 on, two more numbers follow: the report's fingerprint, and
- * the record's void_until. */
+ * in the format of level 17. Two more numbers follow: the report's fingerprint, and the record's void_until. */
 #include "host/net/release_frame.h"
 
 #include "host/common/limits.h"
@@ -41,10 +40,8 @@ int fl__release_frame_get(const struct fl__frame *frame, struct fl__release_repo
     if (!fl__release_record_get(&cursor, FL__LEVEL_RELEASES, record))
         return FL_EMESSAGE;
     report->record = record->index;
-    if (cursor.left > 0) {
-        report->fingerprint = fl__cursor_number(&cursor, 8);
-        record->void_until = fl__cursor_number(&cursor, 8);
-    }
+    report->fingerprint = fl__cursor_number(&cursor, 8);
+    record->void_until = fl__cursor_number(&cursor, 8);
     const bool is_valid =
         !cursor.failed && report->mode <= FL__RELEASE_STANDS_BY && record->void_until <= record->opened;
     return is_valid ? FL_OK : FL_EMESSAGE;

@@ -13,8 +13,7 @@ enum fl__release_flag {
     FL__REPORT_SETTLED = 16,    /* It will run and save no further write of the closed release. */
     FL__REPORT_PASSED = 32,     /* Its trial has passed. */
     FL__REPORT_RUNS = 64,       /* It is admitted, and has not stopped at an entry. */
-    /* Version 0.10.0 sets neither of these two. */
-    FL__REPORT_UNSAVED = 128, /* It has unsaved writes, and has not yet shown a standby that it can save. */
+    FL__REPORT_UNSAVED = 128,   /* It has unsaved writes, and has not yet shown a standby that it can save. */
     FL__REPORT_CANNOT_SAVE = 256, /* It has unsaved writes, and its last checkpoint has failed. */
 };
 

@@ -9,7 +9,7 @@
  *    16  8  size of the state
  *    24 16  its id
  *    40  8  size of the file's head
- *    48  8  the sender's last compacted entry, unless that is 0. Members before protocol 8 ignore it
+ *    48  8  the sender's last compacted entry, unless that is 0
  *
  * ASK wants bytes of its file.
  *     0  8  index

@@ -13,7 +13,6 @@
 
 /* A source queues so many requests of one member, and drops further ones. */
 #define FL__SNAPSHOT_ASKS_MAX ((uint32_t)(FL__COPY_WINDOW_MAX / FL__CHUNK_SIZE))
-#define FL__SNAPSHOT_OLD_ASKS_MAX 8 /* Before FL__PROTOCOL_RELEASES. */
 
 struct fl__frame;
 
@@ -21,7 +20,7 @@ struct fl__frame;
 struct fl__offer {
     struct fl__snapshot_id snapshot;
     uint64_t head_size; /* Of one copy of the file's head. */
-    fl_index compacted; /* The sender has the log after this entry. An earlier release gives 0. */
+    fl_index compacted; /* The sender has the log after this entry. */
 };
 /* A request for a range of a snapshot's file. */
 struct fl__snapshot_frame_ask {

@@ -57,8 +57,8 @@ void fl__clock_sync_tell(struct fl_node *node, struct fl__slot *slot, const stru
     bool is_vote = message->type == FL_MSG_VOTE_REPLY;
     bool is_answer = message->type == FL_MSG_APPEND_REPLY &&
                      node->now - slot->replica->clocks_told_at >= node->options.heartbeat_us;
-    bool knows = slot->channel && slot->channel->protocol >= FL__PROTOCOL_PARTS;
-    struct fl__buffer *control = knows && (is_vote || is_answer) ? fl__channel_control(slot->channel) : NULL;
+    struct fl__buffer *control =
+        slot->channel && (is_vote || is_answer) ? fl__channel_control(slot->channel) : NULL;
     if (!control)
         return;
     const struct fl__clocks own = read_own(node);

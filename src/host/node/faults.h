@@ -9,6 +9,7 @@
 #include "base/faults.h"
 #include "host/node/host.h"
 #include "host/node/leaving.h"
+#include "host/node/level.h"
 #include "host/node/peer_state.h"
 #include "host/node/reads.h"
 

@@ -1,7 +1,6 @@
 /* internal_entries.h - entries that a leader's host appends by itself: markers of snapshots, and dates.
  *
- * They have the kind FL_ENTRY_NOOP, and the state machine does not get their data. An older version takes
- * them for entries that open a term. */
+ * They have the kind FL_ENTRY_NOOP, and the state machine does not get their data. */
 #ifndef FL_HOST_NODE_INTERNAL_ENTRIES_H
 #define FL_HOST_NODE_INTERNAL_ENTRIES_H
 
@@ -14,7 +13,7 @@ struct fl_node;
 enum fl__internal_entry_kind {
     FL__INTERNAL_ENTRY_MARKER = 1, /* Each member takes a snapshot at this entry. */
     FL__INTERNAL_ENTRY_WALL = 2,   /* The date minus the log's clock, in 8 bytes. */
-    /* Two further markers, from level 16 on: see snapshot/early_markers.h. */
+    /* Two further markers: see snapshot/early_markers.h. */
     FL__INTERNAL_ENTRY_COMPARISON = 3,
     FL__INTERNAL_ENTRY_EARLY_MARKER = 4,
 };

@@ -1,7 +1,6 @@
 /* lease.c - allows the core to use leases, and takes its lease away when the clock may have stood still.
  *
- * An older version closes the connection at a message that it does not know. So the new messages wait until
- * level 11 is committed. From then on, older versions are refused, also as new members.
+ * Leases and follower commit begin when the floor is committed (level.c), so level 1 has neither.
  *
  * A lease is measured by the engine's monotonic clock. The engines for Linux use CLOCK_BOOTTIME, which counts
  * the time of a suspend. Another engine's clock may not, and any engine may keep one reading for a whole
@@ -30,25 +29,23 @@ static bool leads_with_leases(const struct fl_node *node)
     return node->options.lease_us != 0 && node->status.role == FL_LEADER && !node->is_failed;
 }
 
-/* A low level is the leader's to report. But a node without snapshots is itself the cause, in any role. The
+/* Level 1 is the leader's to report. But a node without snapshots is itself the cause, in any role. The
  * roster has a level before it is committed, so a new cluster does not warn. */
 static void maybe_warn(struct fl_node *node)
 {
     const bool is_cause = node->options.lease_us != 0 && !node->snapshots.is_given && node->status.has_leader;
-    if (node->lease->has_warned || node->roster.level >= FL__LEVEL_LEASES)
+    if (node->lease->has_warned || node->roster.level > FL__LEVEL_FIRST || fl__level_is_below_floor(node))
         return;
     if (!is_cause && !leads_with_leases(node))
         return;
     node->lease->has_warned = true;
-    fl__say(&node->log, FL_LOG_WARN,
-            "uses no lease for reads: leases need level %d, and the cluster uses %u%s", FL__LEVEL_LEASES,
-            (unsigned)node->roster.level,
+    fl__say(&node->log, FL_LOG_WARN, "uses no lease for reads, because the cluster is at level 1%s",
             node->snapshots.is_given ? "" : "; higher levels need fl_node_snapshots()");
 }
 
 static void maybe_allow(struct fl_node *node)
 {
-    if (fl__level_at(node, node->status.commit + 1) < FL__LEVEL_LEASES) {
+    if (fl__level_at(node, node->status.commit + 1) < FL__LEVEL_FLOOR) {
         maybe_warn(node);
         return;
     }

@@ -36,13 +36,24 @@
  *   - their announced levels have not changed for ten minutes. Until then an operator can simply downgrade.
  *
  * An operator may request it earlier (fl_node_upgrade()). Afterwards a version without that level is refused:
- * by the members that have the entry, and at its own start if its log has it. */
+ * by the members that have the entry, and at its own start if its log has it.
+ *
+ * The *floor* is the level of the previous release. No older version can connect, so every peer knows it.
+ * Stored data may be below the floor, and cannot be migrated offline: a node does not know which entries at
+ * the end of its log are committed. So Raft migrates it:
+ *
+ *   F1  Below the floor, a node replays, votes and replicates, but neither appends nor forwards a command.
+ *   F2  A leader below the floor raises the level to it at once. That needs only a majority, and ignores the
+ *       option `upgrade`. If the entry is lost with its leader, the next leader appends it again.
+ *   F3  Level 1 is exempt, because a member's state machine may have no snapshots, and then knows no other
+ *       level. A server's always has them. */
 #include "host/node/level.h"
 
 #include "host/common/module.h"
 #include "host/common/thread_check.h"
 #include "host/node/core_status.h"
 #include "host/node/host.h"
+#include "host/node/reads.h"
 #include "log/log.h"
 
 #include <inttypes.h>
@@ -56,11 +67,24 @@ struct fl__level {
     uint32_t told;        /* The level that was reported last; 0: none yet. */
     fl_time_us opened_at; /* When this node's first turn ran. */
     fl_term wanted_in;    /* The term in which fl_node_upgrade() was called; 0: none. */
+    bool requires_snapshots;
+    bool has_warned; /* That the leader keeps the cluster below the floor. */
 };
 
 void fl__level_limit(struct fl_node *node, uint32_t level)
 {
     node->level->knows = level;
+}
+
+void fl__level_require_snapshots(struct fl_node *node)
+{
+    node->level->requires_snapshots = true;
+}
+
+uint32_t fl__level_floor(const struct fl_node *node)
+{
+    const uint32_t limit = node->level->knows;
+    return limit != 0 && limit < FL__LEVEL_FLOOR ? limit : FL__LEVEL_FLOOR;
 }
 
 fl_time_us fl__level_opened_at(const struct fl_node *node)
@@ -87,6 +111,29 @@ uint32_t fl__node_level(const struct fl_node *node)
 {
     const struct fl_status *status = &node->status;
     return fl__level_at(node, (status->role == FL_LEADER ? status->last : status->commit) + 1);
+}
+
+bool fl__level_has_snapshots(const struct fl_node *node)
+{
+    return fl__node_level(node) > FL__LEVEL_FIRST;
+}
+
+bool fl__level_is_below_floor(const struct fl_node *node)
+{
+    /* F3. The first entry of every log has level 1, so only the newest configuration can tell. */
+    const bool is_exempt = node->roster.level == FL__LEVEL_FIRST && !node->level->requires_snapshots;
+    return fl__node_level(node) < fl__level_floor(node) && !is_exempt;
+}
+
+bool fl__level_is_cluster_below_floor(const struct fl_node *node)
+{
+    const struct fl_status *status = &node->status;
+    if (!status->has_leader || !fl__level_is_below_floor(node))
+        return false;
+    /* A replica whose build awaits its admission applies nothing, so only its log shows how far it is. */
+    const bool has_committed_log = fl_raft_term_at(node->raft, status->commit) == status->term &&
+                                   status->commit >= node->health.leader_commit;
+    return has_committed_log || fl__reads_is_ready(node);
 }
 
 int fl__level_check(const struct fl_node *node, struct fl_error_report *report)
@@ -157,19 +204,7 @@ struct fl__roster *fl__level_copy_roster(struct fl_node *node)
     return next;
 }
 
-/* The entry that begins the level lists the leader's build, so that no changed build can be the first. */
-static void list_first_build(const struct fl_node *node, struct fl__roster *next)
-{
-    const struct fl__build *build = node->options.build;
-    if (next->level < FL__LEVEL_RELEASES || next->release.count > 0 || !build || build->id == 0 ||
-        node->release.mode != FL__RELEASE_RUNS)
-        return;
-    next->release.index = next->index;
-    fl__release_record_set(&next->release, build->id, UINT64_MAX);
-    (void)snprintf(next->release.label, sizeof next->release.label, "%s", build->label);
-}
-
-int fl__level_append(struct fl_node *node, struct fl__roster *next, uint32_t level)
+static int append(struct fl_node *node, struct fl__roster *next, uint32_t level)
 {
     struct fl_member list[FL_MEMBERS_MAX];
     const struct fl_members members = fl__roster_members(next, list);
@@ -178,7 +213,6 @@ int fl__level_append(struct fl_node *node, struct fl__roster *next, uint32_t lev
     if (result != FL_OK)
         return result;
     fl__roster_raise(next, level, next->index);
-    list_first_build(node, next);
     /* A switch of releases must know what a member that has left may have applied. A witness applies
      * nothing. */
     for (uint32_t k = 0; k < node->roster.count; k++)
@@ -200,12 +234,17 @@ int fl__level_append(struct fl_node *node, struct fl__roster *next, uint32_t lev
     return FL_OK;
 }
 
+int fl__level_append(struct fl_node *node, struct fl__roster *next)
+{
+    return append(node, next, fl__level_floor(node));
+}
+
 /* To the core, this is a configuration change with the same members. */
 static void begin(struct fl_node *node, uint32_t level)
 {
     struct fl__roster *next = fl__level_copy_roster(node);
     /* That fails while another change, or this term's first entry, is not committed. */
-    if (fl__level_append(node, next, level) == FL_OK)
+    if (append(node, next, level) == FL_OK)
         node->level->wanted_in = 0;
 }
 
@@ -241,6 +280,21 @@ static void fail(struct fl_node *node)
         (unsigned)node->roster.level, (unsigned)fl__level_known(node));
 }
 
+/* A leader of the previous release does not follow F2. */
+static void maybe_warn_of_floor(struct fl_node *node)
+{
+    if (node->level->has_warned || !fl__level_is_cluster_below_floor(node))
+        return;
+    const struct fl__slot *leader = fl__transport_slot(&node->transport, node->status.leader);
+    if (!leader || leader->level != FL__LEVEL_FLOOR)
+        return;
+    node->level->has_warned = true;
+    fl__say(&node->log, FL_LOG_WARN,
+            "serves only from level %d on, and its leader %s keeps the cluster at level %u; run `fairlead "
+            "upgrade finish`",
+            FL__LEVEL_FLOOR, leader->member.name, (unsigned)fl__node_level(node));
+}
+
 void fl__level_advance(struct fl_node *node)
 {
     const uint32_t level = node->roster.level, known = fl__level_known(node);
@@ -249,8 +303,14 @@ void fl__level_advance(struct fl_node *node)
     tell(node);
     if (level > known)
         fail(node);
+    maybe_warn_of_floor(node);
     if (node->status.role != FL_LEADER || node->is_failed || node->is_closing || level >= known)
         return;
+    if (fl__level_is_below_floor(node)) {
+        struct fl__roster *next = fl__level_copy_roster(node);
+        (void)!fl__level_append(node, next); /* F2. After a failure, the next turn tries again. */
+        return;
+    }
     const struct outlook ahead = look_ahead(node);
     bool is_wanted = node->level->wanted_in == node->status.term || node->now >= due_at(node, &ahead);
     if (ahead.next > level && is_wanted)

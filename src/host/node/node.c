@@ -67,7 +67,7 @@ bool fl__node_is_late(const struct fl_node *node, fl_time_us started)
 
 bool fl__node_has_two_clocks(const struct fl_node *node)
 {
-    return fl__roster_level_at(&node->roster, node->status.last + 1) >= FL__LEVEL_CLOCKS;
+    return fl__roster_level_at(&node->roster, node->status.last + 1) > FL__LEVEL_FIRST;
 }
 
 uint64_t fl__node_time(struct fl_node *node)

@@ -52,7 +52,7 @@ static bool has_grown_enough(const struct fl_node *node)
 
 static bool may_save_head(const struct fl_node *node)
 {
-    return node->raft && fl__node_is_sure(node) && fl__node_level(node) >= FL__LEVEL_SNAPSHOTS &&
+    return node->raft && fl__node_is_sure(node) && fl__level_has_snapshots(node) &&
            node->snapshots.on_disk.receiving == 0 &&
            fl__retention_allows(node, fl__snapshot_files_newest(node).index) && !fl__save_is_busy(node) &&
            !fl__snapshot_receive_is_busy(node) && !node->snapshots.is_noting;

@@ -70,8 +70,7 @@ int fl__view_receive_create(struct fl_node *node)
 
 static bool can_ask(const struct fl__slot *slot)
 {
-    return slot->used && slot->is_up && slot->channel && slot->channel->is_confirmed &&
-           slot->channel->protocol >= FL__PROTOCOL_VIEWS;
+    return slot->used && slot->is_up && slot->channel && slot->channel->is_confirmed;
 }
 
 static bool is_connected(const struct transfer *transfer)

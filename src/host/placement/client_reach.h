@@ -1,7 +1,7 @@
 /* client_reach.h - decides from the voters' probes (client_probe.h) whether clients can reach this node.
  *
  * The *probers* of a voter are the other voters, as far as this node is one of them or is connected to
- * them. A prober without a result, such as one of an older version, counts for neither side.
+ * them. A prober without a result counts for neither side.
  *
  *   C1  A voter is *reachable* while most of its probers connect to its client address.
  *   C2  This node becomes *unreachable* when most of its probers have failed to connect for a while. It

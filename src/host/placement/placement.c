@@ -47,7 +47,7 @@ static bool may_append(const struct fl_node *node)
 
 static bool append(struct fl_node *node, struct fl__roster *next)
 {
-    return may_append(node) && fl__level_append(node, next, next->level) == FL_OK;
+    return may_append(node) && fl__level_append(node, next) == FL_OK;
 }
 
 /* -------------------------------------------------------------------------------------------------- zones */
@@ -208,7 +208,7 @@ int fl_node_prefer(struct fl_node *node, const struct fl_preference *preference,
         return FL_EINVAL;
     if (!node->raft || node->status.role != FL_LEADER)
         return FL_ENOTLEADER;
-    if (node->roster.level < FL__LEVEL_PLACEMENT)
+    if (!fl__level_has_snapshots(node))
         return FL_EVERSION;
     if (!names_voters(node, preference))
         return FL_ENOENT;
@@ -371,7 +371,7 @@ void fl__placement_look(struct fl_node *node)
     placement->next_at = node->now + node->options.heartbeat_us / 2;
     fl__client_reach_look(node);
     report_fitness(node);
-    if (node->status.role == FL_LEADER && node->roster.level >= FL__LEVEL_PLACEMENT)
+    if (node->status.role == FL_LEADER && fl__level_has_snapshots(node))
         lead(node);
 }
 

@@ -53,6 +53,6 @@ void fl__on_witness_look(struct fl_node *node)
         (void)fl__snapshot_fetch_look(node, &tasks->fetch, helps);
     else if (node->now < tasks->next_at)
         return; /* No report has come, and the record is the same. */
-    fl__switch_look(node, fl__mode_can_switch(node));
+    fl__switch_look(node);
     tasks->next_at = node->now + node->options.heartbeat_us;
 }

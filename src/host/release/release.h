@@ -80,8 +80,8 @@
  *       its end, even without new writes, and that newer state becomes the base.
  *       Fewer copies of the base suffice only if each voter without a copy is connected, has no good state,
  *       and cannot fetch the base.
- *   R5  From level 18 on, the old release's writes after the base are void too, so the new release never gets
- *       them. The exception is a cut, because callers may have seen those writes.
+ *   R5  The old release's writes after the base are void too, so the new release never gets them.
+ *       The exception is a cut, because callers may have seen those writes.
  *
  * WITNESSES
  *
@@ -95,8 +95,6 @@
  *       counts. That copy is checked, and a data member can fetch it. A majority of the data voters would be
  *       too few: of three data voters and two witnesses, two members would then have the only copies.
  *
- * A *level* is the set of features that the whole cluster uses (node/level.h). Below level 17 a configuration
- * has no record and no switch is possible, so a standby waits for that level.
  * See docs/design/replica.md#code-changes-and-replay. */
 #ifndef FL_HOST_RELEASE_RELEASE_H
 #define FL_HOST_RELEASE_RELEASE_H

@@ -12,16 +12,6 @@ static bool is_connected(const struct fl__slot *slot)
     return slot->used && slot->is_up && slot->channel;
 }
 
-static bool can_take_report(const struct fl_node *node, const struct fl__slot *slot)
-{
-    if (!slot->channel->is_confirmed || slot->channel->protocol < FL__PROTOCOL_RELEASES)
-        return false;
-    /* An older version of Fairlead would pass the record on without `void_until`. Such a peer is about to be
-     * disconnected anyway, because it lacks the cluster's level. */
-    const bool would_lose_field = node->release.record.void_until != 0 && slot->level < FL__LEVEL_VOIDING;
-    return !would_lose_field;
-}
-
 void fl__reports_tell(struct fl_node *node, const struct fl__release_report *own)
 {
     struct fl__release_tasks *tasks = node->release.tasks;
@@ -35,7 +25,7 @@ void fl__reports_tell(struct fl_node *node, const struct fl__release_report *own
         if (!is_connected(slot))
             continue;
         const bool has_report = peer->told_channel == slot->channel->number;
-        if (has_report || !can_take_report(node, slot))
+        if (has_report || !slot->channel->is_confirmed)
             continue;
         /* If the frame cannot be queued now, the next full turn tries again. */
         struct fl__buffer *control = fl__channel_control(slot->channel);

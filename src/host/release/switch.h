@@ -49,7 +49,6 @@ struct fl__release_census fl__switch_take_census(const struct fl_node *node);
 bool fl__switch_has_chosen_base(const struct fl__release_census *census);
 /* The name of a voter that is away, if too few of the connected voters can store a base; or else NULL. */
 const char *fl__switch_find_needed_voter(const struct fl_node *node);
-/* Once a turn. `can_switch` is the result of fl__mode_can_switch(). */
-void fl__switch_look(struct fl_node *node, bool can_switch);
+void fl__switch_look(struct fl_node *node); /* Once a turn. */
 
 #endif

@@ -29,6 +29,7 @@
 #include "host/node/core_status.h"
 #include "host/node/host.h"
 #include "host/node/leaving.h"
+#include "host/node/level.h"
 #include "host/replication/admission.h"
 #include "host/replication/forward_dedup.h"
 #include "host/replication/tickets.h"
@@ -752,7 +753,7 @@ void fl__forward_pump(struct fl_node *node)
         (node->status.role != FL_LEADER || commands->incoming_term != node->status.term))
         drop_incoming(commands); /* Their origins learn it from the log. */
     commands->has_more = false;
-    if (hold_back(node))
+    if (hold_back(node) || fl__level_is_below_floor(node)) /* F1 in node/level.c. */
         return;
     commands->admission.wanted_room = 0;
     if (node->status.role == FL_LEADER) {

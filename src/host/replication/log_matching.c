@@ -22,11 +22,6 @@ static bool is_leader(const struct fl_node *node, const struct fl__slot *slot)
     return node->status.has_leader && node->status.leader == slot->member.id;
 }
 
-static bool has_summaries(const struct fl__slot *slot)
-{
-    return slot->channel && slot->channel->protocol >= FL__PROTOCOL_INTEGRITY;
-}
-
 /* Draws the verdict from the findings of both members. */
 static void judge(struct fl_node *node, struct fl__slot *slot)
 {
@@ -102,7 +97,7 @@ void fl__log_matching_on_contradiction(struct fl_node *node, const struct fl_not
 bool fl__log_matching_allows_entries(const struct fl__slot *slot)
 {
     const struct fl__log_match *match = &slot->replica->match;
-    return match->mismatch == 0 && (!has_summaries(slot) || match->received_channel == slot->channel->number);
+    return match->mismatch == 0 && (!slot->channel || match->received_channel == slot->channel->number);
 }
 
 static bool is_due(const struct fl_node *node, const struct fl__slot *slot, fl_term commit_term)
@@ -122,7 +117,7 @@ static bool is_due(const struct fl_node *node, const struct fl__slot *slot, fl_t
 void fl__log_matching_send(struct fl_node *node, struct fl__slot *slot, bool is_offer)
 {
     struct fl__log_match *match = &slot->replica->match;
-    struct fl__buffer *control = has_summaries(slot) ? fl__channel_control(slot->channel) : NULL;
+    struct fl__buffer *control = slot->channel ? fl__channel_control(slot->channel) : NULL;
     struct fl__summary summary;
     if (!control)
         return;
@@ -152,7 +147,7 @@ void fl__log_matching_look(struct fl_node *node)
             match->is_led &= !node->status.has_leader;
             is_excluded |= match->is_led;
         }
-        if (has_summaries(slot) && is_due(node, slot, commit_term))
+        if (slot->channel && is_due(node, slot, commit_term))
             fl__log_matching_send(node, slot, false);
     }
     node->is_excluded = is_excluded;

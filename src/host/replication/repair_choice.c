@@ -24,7 +24,7 @@ static bool is_cheaper(const struct fl_node *node, fl_index prev, fl_index last)
 static bool has_state_to_send(const struct fl_node *node)
 {
     const bool knows_size = !node->snapshots.is_on_disk || node->snapshots.on_disk.size != 0;
-    if (!node->snapshots.is_given || !knows_size || fl__node_level(node) < FL__LEVEL_SNAPSHOTS)
+    if (!node->snapshots.is_given || !knows_size || !fl__level_has_snapshots(node))
         return false;
     return fl__node_may_send_state(node) && !fl__node_is_void_at(node, fl__snapshot_files_newest(node).index);
 }

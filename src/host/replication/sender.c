@@ -438,9 +438,6 @@ static void send_without_entries(struct fl_node *node, struct fl__slot *slot,
     if (!slot || !slot->channel || slot->replica->match.mismatch != 0 ||
         drop_repetition(node, slot->channel, message))
         return;
-    bool is_new = message->type == FL_MSG_CAMPAIGN || message->type == FL_MSG_SNAPSHOT;
-    if (is_new && slot->channel->protocol < FL__PROTOCOL_PARTS)
-        return; /* It would take that for nonsense. */
     const size_t begin = slot->channel->control[slot->channel->filling_control].size;
     /* What the leader's clock says: a read's moment; and with heartbeats, so that others keep it. */
     if (message->type == FL_MSG_READ_REPLY || message->type == FL_MSG_APPEND) {

@@ -54,8 +54,8 @@ static bool has_sent_parts(struct fl_node *node, const struct fl__slot *slot)
 static void tell(const struct fl_node *node, struct fl__slot *slot)
 {
     struct fl__channel *channel = slot->channel;
-    bool knows = slot->is_up && channel && channel->is_confirmed && channel->protocol >= FL__PROTOCOL_PARTS;
-    struct fl__buffer *control = knows ? fl__channel_control(channel) : NULL;
+    const bool is_connected = slot->is_up && channel && channel->is_confirmed;
+    struct fl__buffer *control = is_connected ? fl__channel_control(channel) : NULL;
     if (control && !fl__channel_is_slow(channel, node->now, node->options.heartbeat_us))
         fl__frame_put_empty(control, FL__FRAME_MOVING);
 }

@@ -96,7 +96,7 @@ static bool is_any_member_asking(const struct fl_node *node)
 bool fl__early_is_comparison_wanted(const struct fl_node *node)
 {
     return is_any_member_asking(node) && node->now >= node->snapshots.early.grants_at &&
-           fl__node_level(node) >= FL__LEVEL_RESULTS;
+           !fl__level_is_below_floor(node);
 }
 
 void fl__early_note_appended(struct fl_node *node, bool was_wanted)
@@ -106,11 +106,11 @@ void fl__early_note_appended(struct fl_node *node, bool was_wanted)
         node->snapshots.early.grants_at = node->now + FIRST_PAUSE_US;
 }
 
-/* Whether the members know these markers, and have finished with the last one. */
+/* Whether the log takes these markers, and the members have finished with the last one. */
 static bool can_take_marker(const struct fl_node *node)
 {
     const bool is_last_applied = node->applier.applied >= node->snapshots.early.appended;
-    return is_last_applied && !node->snapshots.is_saving && fl__node_level(node) >= FL__LEVEL_RESULTS;
+    return is_last_applied && !node->snapshots.is_saving && !fl__level_is_below_floor(node);
 }
 
 uint32_t fl__early_find_due_marker(const struct fl_node *node)

@@ -4,9 +4,8 @@
  *
  * 1. A member catches up from a snapshot. It needs all entries after that snapshot, whatever their size.
  * Otherwise it has to begin again, and under steady writes it may never finish. So each node that knows of a
- * transfer keeps a *hold* on those entries. The receiver announces the transfer to all members. A receiver of
- * an earlier release announces nothing, and only its source knows. After the transfer, the leader's hold
- * follows the member's match index until the member has caught up.
+ * transfer keeps a *hold* on those entries. The receiver announces the transfer to all members. After the
+ * transfer, the leader's hold follows the member's match index until the member has caught up.
  *
  * A receiver withdraws its announcement when the transfer fails or stalls, and the hold ends soon after.
  * Each node also protects itself, whatever the receiver says: it gives up if the same transfer begins again
@@ -124,9 +123,6 @@ static fl_index find_transfer(struct fl_node *node, const struct fl__slot *slot,
             hold->repeats++;
         hold->is_announced = index != 0;
     }
-    /* A receiver of an earlier release announces nothing, but its source sees the requests. */
-    if (index == 0)
-        index = fl__snapshot_send_index(node, slot);
     if (index > hold->highest) { /* The transfer of a newer snapshot begins with no failures. */
         hold->highest = index;
         hold->repeats = 0;

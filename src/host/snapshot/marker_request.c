@@ -1,7 +1,7 @@
 /* marker_request.c - lets any member ask the leader for a snapshot.
  *
  * Only a leader can put a marker into the log. So the request is a flag in the state that a member tells the
- * others (peer_state.c), and a later leader finds it too. Members of an older version ignore it.
+ * others (peer_state.c), and a later leader finds it too.
  *
  * The next marker that is applied here ends the request, whichever member asked for it: the state that is
  * saved there has all that this node had applied when it asked. On a leader, only a marker that it appends
@@ -89,7 +89,7 @@ int fl_node_ask_snapshot(struct fl_node *node)
         return FL_EDAMAGED;
     if (!node->raft || !node->status.has_leader)
         return FL_ENOLEADER;
-    if (fl__node_level(node) < FL__LEVEL_SNAPSHOTS)
+    if (!fl__level_has_snapshots(node))
         return FL_EVERSION;
     fl__node_now(node);
     fl__marker_request_make(node);

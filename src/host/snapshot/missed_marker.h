@@ -6,8 +6,7 @@
  *
  * The node asks only when no member saves or receives a snapshot. Otherwise a second slow member would miss
  * the new marker, and the two would ask in turns for ever. So each member tells the others whether it saves.
- * A leader also tells whether any member does, because two followers may have no connection. Members before
- * 0.4.0 neither tell nor ask.
+ * A leader also tells whether any member does, because two followers may have no connection.
  *
  * A node that may not save at all, such as a replica whose build is not admitted yet, asks only once it
  * may. */

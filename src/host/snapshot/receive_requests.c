@@ -26,9 +26,7 @@
 
 bool fl__receive_requests_can_ask(const struct fl__slot *slot)
 {
-    if (!slot->used || !slot->is_up || !slot->channel)
-        return false;
-    return slot->channel->is_confirmed && slot->channel->protocol >= FL__PROTOCOL_PARTS;
+    return slot->used && slot->is_up && slot->channel && slot->channel->is_confirmed;
 }
 
 /* A request that cannot be sent looks like a silent source, and is repeated for that reason. */
@@ -55,23 +53,12 @@ static void ask_for_head(struct fl_node *node)
         left < FL__CHUNK_SIZE ? (size_t)left : FL__CHUNK_SIZE);
 }
 
-/* How many parts may be in use at once. The window follows the link's speed, so that heartbeats do not wait
- * behind a long queue of chunks. */
-static uint64_t find_parts_max(const struct fl__snapshot_receiver *receiver)
-{
-    const uint64_t most = receiver->window.size / FL__CHUNK_SIZE;
-    const bool has_short_queue = receiver->from->channel->protocol < FL__PROTOCOL_RELEASES;
-    if (has_short_queue && most > FL__SNAPSHOT_OLD_ASKS_MAX)
-        return FL__SNAPSHOT_OLD_ASKS_MAX; /* A source of an earlier release would drop further requests. */
-    return most;
-}
-
 static void ask_for_chunks(struct fl_node *node)
 {
     struct fl__snapshot_receiver *receiver = node->snapshot_receiver;
     if (!fl__receive_requests_can_ask(receiver->from))
         return;
-    const uint64_t most = find_parts_max(receiver);
+    const uint64_t most = receiver->window.size / FL__CHUNK_SIZE;
     for (uint32_t k = 0; k < receiver->part_count && receiver->used_count < most; k++) {
         struct fl__receive_part *part = &receiver->parts[k];
         while (receiver->next < receiver->chunk_count && receiver->has[receiver->next])

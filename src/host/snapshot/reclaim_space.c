@@ -126,7 +126,7 @@ static bool can_save(const struct fl_node *node)
     if (!snapshots->is_on_disk && node->applier.applying != FL__APPLYING_NOTHING)
         return false; /* A view can be taken only between two entries. */
     const bool has_newer_state = node->applier.applied > fl__snapshot_files_newest(node).index;
-    if (!has_newer_state || fl__node_level(node) < FL__LEVEL_SNAPSHOTS)
+    if (!has_newer_state || !fl__level_has_snapshots(node))
         return false;
     if (snapshots->is_noting || snapshots->is_sweeping)
         return false; /* The files that were given up may still take their space. */

@@ -5,8 +5,7 @@
  * several times their own size. A full log always gets a marker, or it would stay full.
  *
  * Within ten seconds of the last marker the minimum is 256 MiB, if every member is known to have ample disk
- * space. Otherwise a small state would be saved continuously under full load. A leader of an earlier release
- * checks only its own disk, so a follower with little space asks it for the marker.
+ * space. Otherwise a small state would be saved continuously under full load.
  *
  * Each member that applies the marker saves its state there, so all have the same snapshots. A member that is
  * too busy for that asks for another marker later: see missed_marker.h. While a member gets a snapshot from
@@ -223,25 +222,6 @@ static bool is_marker_due(struct fl_node *node)
     return !fl__snapshot_send_is_asked(node) || fl__wal_used(node->wal) >= node->options.log_size_max / 2;
 }
 
-/* A leader of an earlier release delays a hasty marker whenever its own disk has ample space. A follower
- * whose disk cannot afford that delay asks for the marker. */
-static void maybe_ask_for_marker(struct fl_node *node)
-{
-    const struct fl__snapshot_state *snapshots = &node->snapshots;
-    if (node->status.role != FL_FOLLOWER || !node->status.has_leader)
-        return;
-    if (snapshots->has_ample_space || snapshots->is_requested)
-        return;
-    const bool would_be_hasty = node->now < snapshots->hasty_until;
-    const bool is_delayed =
-        would_be_hasty && has_grown_enough(node, GROWTH_MIN) && !has_grown_enough(node, HASTY_GROWTH_MIN);
-    if (!is_delayed)
-        return;
-    const struct fl__slot *leader = fl__transport_slot(&node->transport, node->status.leader);
-    if (leader && leader->state.space == FL__SPACE_UNTOLD)
-        fl__marker_request_make(node);
-}
-
 /* ---------------------------------------------------------------------------------- the leader's decision */
 
 /* Other members can join a recovered node only with a snapshot of the new cluster. A marker may yield none:
@@ -274,7 +254,7 @@ static void maybe_mark(struct fl_node *node)
 {
     if (node->status.role != FL_LEADER || !node->snapshots.is_given)
         return;
-    if (fl__node_level(node) < FL__LEVEL_SNAPSHOTS || is_saving(node))
+    if (!fl__level_has_snapshots(node) || is_saving(node))
         return;
     note_full_start(node);
     const bool is_retry_due = take_retry(node);
@@ -294,7 +274,7 @@ int fl_node_snapshot(struct fl_node *node)
         return FL_EDAMAGED;
     if (!node->raft || node->status.role != FL_LEADER)
         return FL_ENOTLEADER;
-    if (fl__node_level(node) < FL__LEVEL_SNAPSHOTS)
+    if (!fl__level_has_snapshots(node))
         return FL_EVERSION;
     if (is_saving(node) || node->status.is_transferring)
         return FL_EBUSY;
@@ -354,7 +334,6 @@ void fl__schedule_update_peer_state(struct fl_node *node)
 
 fl_time_us fl__schedule_look(struct fl_node *node)
 {
-    maybe_ask_for_marker(node);
     fl__marker_request_look(node);
     fl__missed_marker_look(node);
     if (node->raft)

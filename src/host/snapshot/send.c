@@ -65,7 +65,7 @@ struct sender {
     bool is_offering;   /* The file is opened to be offered. */
     /* The file was not offered, and only its head was sent. The member may find it useless. */
     bool is_tentative;
-    bool is_announced; /* The member says that it receives the open file. Old releases never say so. */
+    bool is_announced; /* The member says that it receives the open file. */
     fl_time_us began_at, asked_at;
     fl_index failed; /* The last snapshot that was unreadable, or that the member has rejected; 0: none. */
 };
@@ -230,8 +230,7 @@ static bool can_offer(const struct fl_node *node, const struct fl__slot *slot, f
 {
     /* After a recovery, a snapshot from before `first` belongs to the predecessor cluster. */
     const bool is_of_this_cluster = index != 0 && index >= node->owner.first;
-    const bool can_receive = slot->is_up && slot->channel->protocol >= FL__PROTOCOL_PARTS;
-    return is_of_this_cluster && can_receive && !is_withheld(node);
+    return is_of_this_cluster && slot->is_up && !is_withheld(node);
 }
 
 /* A member with a running transfer is offered the same snapshot again. Any other member is offered the one
@@ -597,13 +596,6 @@ bool fl__snapshot_send_is_asked(const struct fl_node *node)
         if (is_giving(&node->snapshot_senders->list[k]))
             return true;
     return false;
-}
-
-fl_index fl__snapshot_send_index(const struct fl_node *node, const struct fl__slot *slot)
-{
-    const struct fl__snapshot_senders *senders = node->snapshot_senders;
-    const uint32_t k = (uint32_t)(slot - node->transport.slots);
-    return k < senders->count && is_giving(&senders->list[k]) ? senders->list[k].id.index : 0;
 }
 
 bool fl__snapshot_send_fill_job(const struct fl_node *node, uint32_t k, struct fl_node_job *out)

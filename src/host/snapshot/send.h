@@ -24,8 +24,6 @@ void fl__snapshot_send_count(struct fl_node *node, const struct fl__slot *slot, 
 fl_time_us fl__snapshot_send_allowed_at(const struct fl_node *node, const struct fl__slot *slot);
 /* Whether any member is getting a snapshot from here. */
 bool fl__snapshot_send_is_asked(const struct fl_node *node);
-/* The snapshot that this member is getting from here; 0: none. */
-fl_index fl__snapshot_send_index(const struct fl_node *node, const struct fl__slot *slot);
 /* Describes the k-th transfer, from 0. False: there is none. */
 FL_MUST_USE bool fl__snapshot_send_fill_job(const struct fl_node *node, uint32_t k, struct fl_node_job *out);
 

@@ -34,7 +34,7 @@ static bool can_compact(const struct fl_node *node)
 {
     if (!node->status.has_leader)
         return false; /* Only a leader can append a marker. */
-    if (!node->snapshots.is_given || fl__node_level(node) < FL__LEVEL_SNAPSHOTS)
+    if (!node->snapshots.is_given || !fl__level_has_snapshots(node))
         return false;
     if (is_saving(node) || node->rescue)
         return false; /* The machine gives one view at a time. */

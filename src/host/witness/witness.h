@@ -22,7 +22,7 @@
  *       state would otherwise outvote the right one.
  *   W6  As the leader, a witness appends forwarded commands and snapshot markers, and hands over as soon as a
  *       data member can lead.
- *   W7  The role is a flag in the configuration, from level 18 on. A member never changes its role. A change
+ *   W7  The role is a flag in the configuration. A member never changes its role. A change
  *       of members must leave two data voters, unless it is forced.
  *   W8  No client is sent to a witness, even while the witness leads. */
 #ifndef FL_HOST_WITNESS_WITNESS_H

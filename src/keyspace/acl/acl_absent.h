@@ -1,7 +1,6 @@
 /* acl_absent.h - the commands of Redis 7.0 that Fairlead does not have.
  *
- * ACL rules may name them from FL__ACL_ABSENT_LEVEL on, so that the users of a Redis can be imported as they
- * are. */
+ * ACL rules may name them, so that the users of a Redis can be imported as they are. */
 #ifndef FL_KEYSPACE_ACL_ACL_ABSENT_H
 #define FL_KEYSPACE_ACL_ACL_ABSENT_H
 

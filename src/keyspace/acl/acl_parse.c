@@ -94,34 +94,6 @@ static const char *check_name(const struct fl__command_table *table, char sign, 
     return bar == NULL ? ERROR_NAME : check_first_arg(table, sign, name, (size_t)(bar - name.data));
 }
 
-/* Whether the versions below FL__ACL_ABSENT_LEVEL lack a command that this version lets rules name. */
-static bool was_unknown(const struct fl__command_table *table, struct fl__bytes name)
-{
-    bool is_container;
-    const struct fl__command *command = fl__command_named(table, name);
-    return command != NULL ? fl__command_is_hidden(command, 0) : fl__acl_is_absent(name, &is_container);
-}
-
-static bool is_absent(const struct fl__command_table *table, struct fl__bytes name)
-{
-    const char *bar = memchr(name.data, '|', name.size);
-    return was_unknown(table, name) ||
-           (bar != NULL && was_unknown(table, (struct fl__bytes){name.data, (size_t)(bar - name.data)}));
-}
-
-bool fl__acl_names_absent(const struct fl__command_table *table, const struct fl__text_list *rules)
-{
-    char mark;
-    size_t at = 0;
-    struct fl__bytes rule, word;
-    while (fl__text_list_next(rules, &at, &mark, &rule)) {
-        while (fl__acl_next_word(&rule, &word))
-            if ((word.data[0] == '+' || word.data[0] == '-') && is_absent(table, skip(word, 1)))
-                return true;
-    }
-    return false;
-}
-
 /* -------------------------------------------------------------------------------------------------- rules */
 
 /* Adds a rule without blanks to `out`. NULL, or what is wrong with it. */

@@ -20,7 +20,5 @@ FL_MUST_USE bool fl__category_find(struct fl__bytes name, uint32_t *bit); /* In 
  * selector in one piece. `out` gets one text for each, from the rules on. False: complained. */
 FL_MUST_USE bool fl__acl_prepare(const struct fl__command_table *table, const struct fl__bytes *args,
                                  uint32_t arg_count, struct fl__text_list *out, struct fl__reply *error);
-/* Whether one of the prepared rules names an absent command (acl_absent.h), or one of level 10 or later. */
-bool fl__acl_names_absent(const struct fl__command_table *table, const struct fl__text_list *rules);
 
 #endif

@@ -18,8 +18,6 @@
 #define FL__ONCE_OWNER_LEVEL 7  /* ONCE repeats the reply of a script only to the user who ran it. */
 #define FL__LIMITS_LEVEL 8      /* All work and memory count; an entry that exceeds a limit is rolled back. */
 #define FL__SETTINGS_LEVEL 8    /* CONFIG SET as an entry: store/cluster_settings.h. */
-#define FL__ACL_ABSENT_LEVEL 8  /* ACL rules may name commands of Redis that Fairlead lacks. */
-#define FL__WHILE_ON_LEVEL 9    /* A sender may have FL__SENDER_WHILE_ON: payload.h. */
 #define FL__NEWER_DUMPS_LEVEL 9 /* RESTORE takes the payloads of Redis 7.2 to 8 and of Valkey. */
 
 #define FL__STREAMS_LEVEL 10        /* Streams and consumer groups. */
@@ -43,8 +41,7 @@
 #define FL__FUNCTION_COST_LEVEL 12 /* The cost of FCALL does not grow with the size of its library. */
 #define FL__OPTIONS_LEVEL 12       /* An option with the default value differs from no option. */
 
-#define FL__FILE_RULES_LEVEL 13   /* ACL SETUSER has rules about the passwords of the nodes' files. */
-#define FL__FILE_HOLDERS_LEVEL 15 /* The log has the password of each member's file: acl/acl_file.h. */
+#define FL__FILE_RULES_LEVEL 13 /* ACL SETUSER has rules about the passwords of the nodes' files. */
 
 #define FL__NEWER_LUA_LEVEL 14     /* The Lua names of Redis 8 and Valkey, and their seeded random numbers. */
 #define FL__NEWER_STREAMS_LEVEL 14 /* CLAIM and IDMP; consumers, lag and trims as in Redis 8. */

@@ -14,7 +14,7 @@
 struct fl__command;
 struct fl__search;
 
-/* A bit of fl__sender.born, in entries from FL__WHILE_ON_LEVEL on. The sender has logged in by a certificate,
+/* A bit of fl__sender.born, in entries from level 9 on. The sender has logged in by a certificate,
  * and has no rights while its user is off. */
 #define FL__SENDER_WHILE_ON (UINT64_C(1) << 63)
 

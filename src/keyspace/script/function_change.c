@@ -228,8 +228,8 @@ void fl__function_delete(struct fl__call *call)
         fl__reply_ok(call->reply);
 }
 
-bool fl__function_check_flush(const struct fl__command_table *table, const struct fl__bytes *args,
-                              uint32_t arg_count, struct fl__reply *error)
+static bool check_flush(const struct fl__command_table *table, const struct fl__bytes *args,
+                        uint32_t arg_count, struct fl__reply *error)
 {
     if (arg_count > 3)
         fl__command_complain_count(table, args, error);
@@ -242,7 +242,7 @@ bool fl__function_check_flush(const struct fl__command_table *table, const struc
 
 void fl__function_flush(struct fl__call *call)
 {
-    if (!fl__function_check_flush(call->store->table, call->args, call->arg_count, call->reply))
+    if (!check_flush(call->store->table, call->args, call->arg_count, call->reply))
         return;
     install(call->store, NULL);
     fl__reply_ok(call->reply);

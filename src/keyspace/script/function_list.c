@@ -32,10 +32,15 @@ static bool charge_all(const struct fl__call *call)
 
 /* --------------------------------------------------------------------------------------------------- LIST */
 
-bool fl__function_read_list_options(const struct fl__bytes *args, uint32_t arg_count, bool may_repeat,
-                                    struct fl__list_options *out, struct fl__reply *error)
+struct list_options {
+    bool has_code;
+    struct fl__bytes pattern; /* data NULL: all libraries. */
+};
+
+static bool read_list_options(const struct fl__bytes *args, uint32_t arg_count, bool may_repeat,
+                              struct list_options *out, struct fl__reply *error)
 {
-    *out = (struct fl__list_options){0};
+    *out = (struct list_options){0};
     for (uint32_t k = 2; k < arg_count; k++) {
         if (fl__bytes_is(args[k], "withcode") && (may_repeat || !out->has_code)) {
             out->has_code = true;
@@ -89,8 +94,7 @@ static void reply_library(struct fl__reply *reply, const struct fl__library *lib
     fl__reply_bulk(reply, library->code);
 }
 
-static bool is_listed(const struct fl__library *library, const struct fl__list_options *options,
-                      uint64_t *steps)
+static bool is_listed(const struct fl__library *library, const struct list_options *options, uint64_t *steps)
 {
     return options->pattern.data == NULL || fl__glob_match(options->pattern, library->name, true, steps);
 }
@@ -98,12 +102,11 @@ static bool is_listed(const struct fl__library *library, const struct fl__list_o
 void fl__function_list(struct fl__call *call)
 {
     const struct fl__libraries *libraries = call->store->libraries;
-    struct fl__list_options options;
+    struct list_options options;
     uint64_t steps = FL__GLOB_STEPS_MAX;
     size_t count = 0;
-    if (!fl__function_read_list_options(call->args, call->arg_count,
-                                        !fl__call_knows(call, FL__NEWER_OPTIONS_LEVEL), &options,
-                                        call->reply) ||
+    if (!read_list_options(call->args, call->arg_count, !fl__call_knows(call, FL__NEWER_OPTIONS_LEVEL),
+                           &options, call->reply) ||
         !charge_all(call))
         return;
     for (uint32_t k = 0; k < fl__libraries_count(libraries) && steps > 0; k++)

@@ -176,11 +176,6 @@ const char *fl__cluster_settings_name(enum fl__cluster_setting setting)
     return rows[setting].name;
 }
 
-uint32_t fl__cluster_settings_level(enum fl__cluster_setting setting)
-{
-    return rows[setting].level;
-}
-
 void fl__cluster_settings_print(enum fl__cluster_setting setting, uint32_t value,
                                 char out[FL__CLUSTER_VALUE_SIZE])
 {

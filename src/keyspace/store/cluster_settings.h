@@ -97,7 +97,6 @@ uint32_t fl__cluster_settings_get(const struct fl__store *store, enum fl__cluste
 void fl__cluster_settings_print(enum fl__cluster_setting setting, uint32_t value,
                                 char out[FL__CLUSTER_VALUE_SIZE]);
 const char *fl__cluster_settings_name(enum fl__cluster_setting setting);
-uint32_t fl__cluster_settings_level(enum fl__cluster_setting setting); /* From which entries may set it. */
 /* NULL, or why the setting cannot have that value. */
 const char *fl__cluster_settings_check(enum fl__cluster_setting setting, struct fl__bytes value);
 uint32_t fl__cluster_settings_parse(enum fl__cluster_setting setting,

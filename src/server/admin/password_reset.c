@@ -112,11 +112,7 @@ static void begin(struct fl_server *server, const struct fl_password_reset_reque
     memcpy(rule + 1, request->hash, sizeof request->hash);
     for (size_t k = 0; request->gives_all_rights && k < sizeof all_rights / sizeof *all_rights; k++)
         args[count++] = fl__bytes_of(all_rights[k]);
-    if (!fl__login_may_change(server))
-        answer(
-            server, FL_PASSWORD_RESET_REFUSED,
-            "the cluster has no users before its upgrade is complete; each node's --password-file applies");
-    else if (!is_valid(args, count))
+    if (!is_valid(args, count))
         answer(server, FL_PASSWORD_RESET_REFUSED, "the user name or the password hash is invalid");
     else if (!request->gives_all_rights && fl__users_find(server->users, args[2]) == NULL)
         answer(server, FL_PASSWORD_RESET_NO_USER, "");

@@ -7,7 +7,7 @@
  * time at which it expires. If this process ends before, the elements are lost, as when a Redis dies.
  *
  * A returned element must not undo a deletion of its key. This node drops the element when it applies such a
- * deletion, but its entry may be on its way by then. So from level 7 on the entry names the index up to which
+ * deletion, but its entry may be on its way by then. So the entry names the index up to which
  * this node has checked, and does nothing if the key may have been deleted after that (deletions.h). Once
  * this node applies its own entry, it knows whether that was so; if not, it proposes the entry again.
  *
@@ -16,7 +16,6 @@
 #include "server/blocking/requeue.h"
 
 #include "keyspace/acl/acl_check.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
@@ -233,11 +232,9 @@ bool fl__requeue_is_due(const struct fl_server *server)
     return server->waiters->requeued != NULL && server->waiters->requeued_in_flight == 0;
 }
 
-/* The index up to which this node has seen no deletion of the key; 0 below the level that knows of it. */
-static fl_index find_checked(struct fl_server *server, const struct fl__requeue *entry)
+/* The index up to which this node has seen no deletion of the key. */
+static fl_index find_checked(const struct fl_server *server, const struct fl__requeue *entry)
 {
-    if (!fl__server_has_level(server, FL__DELETIONS_LEVEL))
-        return 0;
     return entry->skipped_after > 0 ? entry->skipped_after : server->waiters->applied;
 }
 

@@ -2,7 +2,6 @@
 #include "server/blocking/stream_waiters.h"
 
 #include "keyspace/blocking/blocking_streams.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/call.h"
 #include "keyspace/store/store.h"
@@ -160,8 +159,7 @@ static bool look_at_consumer(struct fl__waiter *waiter)
         refuse(waiter, prospect, k);
         return false;
     }
-    if (fl__server_has_level(server, FL__NEWER_STREAMS_LEVEL))
-        plan_entry(waiter);
+    plan_entry(waiter);
     begin_waiting(waiter);
     return true;
 }

@@ -6,7 +6,6 @@
 #include "server/commands/once.h"
 
 #include "keyspace/commands/blocking.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/store/call.h"
 #include "server/connection/client.h"
@@ -82,12 +81,7 @@ static const struct fl__command *look_into(struct fl__client *client, const stru
     const struct fl__command *command = fl__command_find(&fl__commands, args + *at, arg_count - *at, error);
     if (command == NULL || !may_be_once(client, command, args + *at, arg_count - *at, error))
         return NULL;
-    if (fl__server_has_level(client->server, FL__ONCE_LEVEL))
-        return command;
-    fl__error(error, FL__CODE_NOT_BEFORE_UPGRADE,
-              "ONCE is available when all nodes have this version, and the upgrade is complete: fairlead "
-              "upgrade finish; not done");
-    return NULL;
+    return command;
 }
 
 const struct fl__command *fl__once_open(struct fl__client *client, const struct fl__command *command,

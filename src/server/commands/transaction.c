@@ -7,7 +7,6 @@
 #include "server/commands/transaction.h"
 
 #include "keyspace/commands/commands.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
 #include "keyspace/keyspace.h"
@@ -29,13 +28,6 @@
 #include <string.h>
 
 /* ----------------------------------------------------------------------------------------------- queueing */
-
-/* Below its level, a command that older versions answer by themselves stays a hole. */
-static bool is_for_keyspace(struct fl_server *server, const struct fl__command *command)
-{
-    return (command->class == FL__CLASS_READ || command->class == FL__CLASS_WRITE) &&
-           (command->local == NULL || fl__server_has_level(server, command->level));
-}
 
 /* A hole is a command that is not about keys. */
 static void complain_too_big(const struct fl__multi *multi, bool is_hole, struct fl__reply *reply)
@@ -71,10 +63,10 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
         return;
     }
     int result;
-    const bool selects =
-        command->selects_database && fl__server_has_level(client->server, FL__DATABASES_LEVEL);
-    const bool is_hole = !is_for_keyspace(client->server, command) && !selects;
-    multi->selects |= selects;
+    const bool is_for_keyspace =
+        command->class == FL__CLASS_READ || command->class == FL__CLASS_WRITE || command->selects_database;
+    const bool is_hole = !is_for_keyspace;
+    multi->selects |= command->selects_database;
     multi->publishes |= command->publishes;
     multi->runs_lua |= (command->marks & FL__RUNS_LUA) != 0;
     multi->may_change |= command->class == FL__CLASS_WRITE && !fl__script_changes_no_key(NULL, command, args);
@@ -149,7 +141,7 @@ static void refuse_for_memory(struct fl__client *client, struct fl__reply *reply
         reply,
         "EXECABORT Transaction discarded because of: OOM command not allowed when used memory "
         "> 'maxmemory'.%s",
-        fl__dispatch_tokens_advice(client, client->multi->transaction.may_grow));
+        fl__dispatch_tokens_advice(client->multi->transaction.may_grow));
     fl__client_count_rejected(client, fl__command_named(&fl__commands, fl__bytes_of("exec")),
                               fl__reply_since(reply, before));
 }

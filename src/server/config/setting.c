@@ -17,7 +17,6 @@
 #include "base/server_settings.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/entry/key_specs.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/cluster_settings.h"
 #include "resp/resp.h"
 #include "server/config/setting_values.h"
@@ -603,11 +602,10 @@ static void refuse(struct fl__reply *reply, uint32_t setting, const char *why)
 struct parts {
     struct fl__bytes own[2 + 2 * FL__SETTINGS_MAX], logged[2 + 2 * FL__CLUSTER_SETTING_COUNT];
     uint32_t own_count, logged_count;
-    uint32_t level;                   /* That the log needs for the second part. */
     const struct fl__bytes *password; /* The value of requirepass; NULL: the call does not change it. */
 };
 
-/* Versions before level 10 accept noeviction anywhere and at once. So does this one, while it is in force. */
+/* Programs that need noeviction often set it when they start. That changes nothing while it is in force. */
 static bool needs_entry(const struct fl_server *server, uint32_t setting, struct fl__bytes value)
 {
     return settings[setting].is_of_cluster &&
@@ -664,8 +662,6 @@ static void add_pair(const struct fl_server *server, uint32_t setting, const str
     uint32_t *count = is_logged ? &parts->logged_count : &parts->own_count;
     memcpy((is_logged ? parts->logged : parts->own) + *count, pair, 2 * sizeof *pair);
     *count += 2;
-    if (is_logged && fl__cluster_settings_level(shared_of(setting)) > parts->level)
-        parts->level = fl__cluster_settings_level(shared_of(setting));
 }
 
 /* Replies and returns false unless all pairs are fine. */
@@ -676,7 +672,6 @@ static bool split_pairs(struct fl__client *client, const struct fl__bytes *args,
     memcpy(parts->own, args, 2 * sizeof *args);
     memcpy(parts->logged, args, 2 * sizeof *args);
     parts->own_count = parts->logged_count = 2;
-    parts->level = 0;
     parts->password = NULL;
     for (uint32_t k = 2; k < arg_count; k += 2) {
         struct fl__bytes name = args[k];
@@ -763,19 +758,10 @@ static void propose(struct fl__client *client, struct fl__reply *reply, const st
 {
     struct fl_server *server = client->server;
     const int obstacle = fl__server_obstacle(server);
-    if (obstacle != FL_OK) {
+    if (obstacle != FL_OK)
         fl__error_outcome(reply, server, obstacle, true);
-    } else if (!fl__server_has_level(server, parts->level)) {
-        fl__error(
-            reply, FL__CODE_NOT_BEFORE_UPGRADE,
-            "%s when all nodes have this version, and the upgrade is complete: fairlead upgrade finish; "
-            "not done",
-            parts->level > FL__EVICTION_LEVEL    ? "this setting begins"
-            : parts->level == FL__EVICTION_LEVEL ? "eviction begins"
-                                                 : "settings of the cluster begin");
-    } else {
+    else
         send_entry(client, reply, parts, parts->logged, parts->logged_count);
-    }
 }
 
 /* Sends ACL SETUSER default, with `resetpass` and the password, or with `nopass` for an empty one. */
@@ -793,11 +779,6 @@ static void set_password(struct fl__client *client, struct fl__reply *reply, con
     struct fl__bytes word;
     char mark;
     fl__sha256_text(password, rule + 1);
-    if (!fl__login_may_change(client->server)) {
-        fl__error(reply, FL__CODE_NOT_BEFORE_UPGRADE,
-                  "the password can be set when the upgrade is complete: fairlead upgrade finish; not done");
-        return;
-    }
     if (!fl__login_permits(client, fl__command_look_up(&fl__commands, args, count), args, count, false,
                            reply) ||
         !fl__login_prepare_rules(client->server, args, count, &rules, reply))

@@ -236,8 +236,7 @@ void fl__shared_settings_kick(struct fl_server *server)
         return;
     settle(server);
     shared->is_busy = has_waiting_request(shared);
-    if (shared->is_busy && fl__dispatch_may_keep_up(server, &shared->upkeep, sizeof shared->data) &&
-        fl__server_has_level(server, FL__EVICTION_LEVEL))
+    if (shared->is_busy && fl__dispatch_may_keep_up(server, &shared->upkeep, sizeof shared->data))
         propose_requests(server);
 }
 
@@ -245,9 +244,6 @@ static void give_up_old_requests(struct fl_server *server)
 {
     for (uint32_t k = 0; k < FL__CLUSTER_SETTING_COUNT; k++) {
         struct fl__shared_request *request = &server->config->shared.requests[k];
-        /* While the upgrade is not complete, the cluster has no value that a late request could replace. */
-        if (!fl__server_has_level(server, FL__EVICTION_LEVEL))
-            request->until = server->now + REQUEST_US;
         if (!request->is_waiting || server->now < request->until)
             continue;
         request->is_waiting = false;

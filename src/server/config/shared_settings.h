@@ -4,7 +4,7 @@
  * proposes those that a majority of the voters runs with (state/local_values.h), if they differ from the last
  * options that the cluster has taken. A *request* comes from a CONFIG SET that this node has answered by
  * itself: notify-keyspace-events, and a maxmemory-policy of noeviction that is in force already. A request
- * waits for its level, is proposed again after a failure, and is given up after a minute.
+ * is proposed again after a failure, and is given up after a minute.
  *
  * A node publishes the keyspace events of its own setting and those of the cluster's. After a request, only
  * its own count, until the cluster has that value or a newer one. */

@@ -77,33 +77,17 @@ static bool add_records(struct fl_server *server, struct fl__text_list *out)
 
 bool fl__file_login_mark_rules(struct fl_server *server, struct fl__bytes name, struct fl__text_list *rules)
 {
-    const struct fl__local_values *own = &server->settings.local;
     struct fl__text_list marked = {0};
     struct fl__bytes rule;
-    char text[1 + FL__FILE_RECORD_SIZE], mark;
-    _Static_assert(sizeof FL__RULE_KEEPS_FILE == sizeof FL__RULE_OF_FILE, "either fits");
-    if (!fl__bytes_equal(name, fl__bytes_of(FL__ACL_DEFAULT)) ||
-        !fl__server_has_level(server, FL__FILE_RULES_LEVEL))
+    char mark;
+    if (!fl__bytes_equal(name, fl__bytes_of(FL__ACL_DEFAULT)))
         return true;
-    const bool tracks = fl__server_has_level(server, FL__FILE_HOLDERS_LEVEL);
-    if (tracks && !add_records(server, &marked)) {
+    bool has_memory = add_records(server, &marked);
+    for (size_t at = 0; has_memory && fl__text_list_next(rules, &at, &mark, &rule);)
+        has_memory = fl__text_list_add(&marked, mark, rule);
+    if (!has_memory) {
         fl__text_list_release(&marked);
         return false;
-    }
-    for (size_t at = 0; fl__text_list_next(rules, &at, &mark, &rule);) {
-        const bool needs_mark = !tracks && own->has_password && rule.size == 1 + FL__SHA256_TEXT_SIZE;
-        const bool adds = needs_mark && rule.data[0] == '#';
-        const bool removes_own =
-            needs_mark && rule.data[0] == '!' && fl__sha256_text_equal(rule.data + 1, own->password);
-        if (adds || removes_own) {
-            memcpy(text, rule.data, rule.size);
-            memcpy(text + rule.size, adds ? FL__RULE_KEEPS_FILE : FL__RULE_OF_FILE, sizeof FL__RULE_OF_FILE);
-            rule = fl__bytes_of(text);
-        }
-        if (!fl__text_list_add(&marked, mark, rule)) {
-            fl__text_list_release(&marked);
-            return false;
-        }
     }
     fl__text_list_release(rules);
     *rules = marked;

@@ -10,7 +10,6 @@
 #include "keyspace/acl/acl_parse.h"
 #include "keyspace/acl/acl_rule.h"
 #include "keyspace/entry/command_level.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/rights.h"
@@ -228,7 +227,7 @@ static bool accept_certificate_user(struct fl__client *client, const char *name)
 void fl__login_mark_sender(struct fl__client *client)
 {
     struct fl__login *login = &client->login;
-    if (login->proof.is_certificate_user && fl__server_has_level(client->server, FL__WHILE_ON_LEVEL))
+    if (login->proof.is_certificate_user)
         login->sender.born |= FL__SENDER_WHILE_ON;
 }
 
@@ -328,49 +327,16 @@ bool fl__login_is_changed_by(const struct fl__command *command)
     return command->marks & FL__CHANGES_USERS;
 }
 
-bool fl__login_may_change(const struct fl_server *server)
-{
-    struct fl_node_status status;
-    if (server->node == NULL) /* That is refused for this reason. */
-        return true;
-    fl_node_status(server->node, &status);
-    return status.level >= FL__ACL_LEVEL;
-}
-
 bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *args, uint32_t arg_count,
                              struct fl__text_list *out, struct fl__reply *error)
 {
     if (!fl__acl_prepare(&fl__commands, args, arg_count, out, error))
         return false;
-    if (!fl__server_has_level(server, FL__ACL_ABSENT_LEVEL) && fl__acl_names_absent(&fl__commands, out))
-        fl__error(
-            error, FL__CODE_NOT_BEFORE_UPGRADE,
-            "rules about commands that Fairlead lacks are available when all nodes have this version, and "
-            "the upgrade is complete: fairlead upgrade finish; not done");
-    else if (fl__file_login_mark_rules(server, args[2], out))
+    if (fl__file_login_mark_rules(server, args[2], out))
         return true;
-    else
-        fl__reply_error(error, "ERR " FL__ACL_NO_MEMORY);
+    fl__reply_error(error, "ERR " FL__ACL_NO_MEMORY);
     fl__text_list_release(out);
     return false;
-}
-
-/* Not inlined, so that most calls need no stack frame for it. */
-static __attribute__((noinline)) uint32_t level_by_arguments(const struct fl__command *command,
-                                                             const struct fl__bytes *args, uint32_t arg_count)
-{
-    uint32_t database = 0;
-    if (fl__command_is_extended(command, args, arg_count))
-        return command->extension.level;
-    const bool selects = command->selects_database && fl__database_read(args[1], &database) == NULL;
-    return selects && database > 0 ? FL__DATABASES_LEVEL : command->level;
-}
-
-uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count)
-{
-    if (command->extension.level == 0 && !command->selects_database)
-        return command->level;
-    return level_by_arguments(command, args, arg_count);
 }
 
 static uint64_t hash_call(const struct fl__client *client, const struct fl__bytes *args, uint32_t arg_count)

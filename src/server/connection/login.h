@@ -13,6 +13,7 @@
 #include "base/sha256.h"
 #include "base/text_list.h"
 #include "keyspace/acl/acl_check.h"
+#include "keyspace/entry/command_level.h"
 #include "keyspace/entry/payload.h"
 
 struct fl__audit;
@@ -100,7 +101,7 @@ void fl__login_check_proof(struct fl__client *client);
 /* For a stale read that was admitted without a barrier, and runs only now: whether the entries that the node
  * has applied since leave the login valid. Otherwise the read might show what came after a revocation. */
 bool fl__login_still_fits(struct fl__client *client);
-/* Before each call: from the level that allows it, entries of a certificate's user count only while that user
+/* Before each call: entries of a certificate's user count only while that user
  * is on. */
 void fl__login_mark_sender(struct fl__client *client);
 /* fl__user_check() with the client's user. A user that was deleted may run no command. */
@@ -117,8 +118,7 @@ FL_MUST_USE bool fl__login_permits(struct fl__client *client, const struct fl__c
 /* Whether a paused entry has changed the users. Nothing may depend on them then: it may be rolled back. */
 bool fl__users_are_changing(const struct fl_server *server);
 bool fl__login_is_changed_by(const struct fl__command *command); /* ACL SETUSER, DELUSER. */
-bool fl__login_may_change(const struct fl_server *server);       /* The log has the level that this needs. */
-/* fl__acl_prepare(), and whether the level of the log allows these rules. */
+/* fl__acl_prepare(), and the records of file_login.h. */
 FL_MUST_USE bool fl__login_prepare_rules(struct fl_server *server, const struct fl__bytes *args,
                                          uint32_t arg_count, struct fl__text_list *out,
                                          struct fl__reply *error);
@@ -127,6 +127,10 @@ FL_MUST_USE bool fl__login_prepare_rules(struct fl_server *server, const struct 
 void fl__login_use_store(struct fl_server *server);
 
 /* The level that a call needs; 0: any. */
-uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args, uint32_t arg_count);
+static inline uint32_t fl__call_level(const struct fl__command *command, const struct fl__bytes *args,
+                                      uint32_t arg_count)
+{
+    return fl__command_is_extended(command, args, arg_count) ? command->extension.level : command->level;
+}
 
 #endif

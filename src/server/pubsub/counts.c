@@ -252,7 +252,6 @@ enum fl__count_scope fl__counts_scope(const struct fl__client *client)
     case FL__POLL_ALONE:
         return FL__SCOPE_THIS_NODE;
     case FL__POLL_UNREACHABLE:
-        /* An older member reports only its own subscribers. The sum is right if all members do the same. */
         client->server->stats->incomplete_counts++;
         return FL__SCOPE_THIS_NODE;
     case FL__POLL_POSSIBLE:

@@ -2,7 +2,6 @@
 #include "server/replica/copy_room.h"
 
 #include "keyspace/entry/command.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/database.h"
 #include "keyspace/store/forecast.h"
 #include "keyspace/store/work.h"
@@ -23,7 +22,7 @@
 static uint64_t grant(struct fl_server *server, uint64_t growth)
 {
     const uint64_t limit = server->options.memory_max, wanted = growth + growth / SPARE_PART;
-    if (growth < GROWTH_MIN || growth > GROWTH_MAX || !fl__server_has_level(server, FL__LARGE_COPY_LEVEL))
+    if (growth < GROWTH_MIN || growth > GROWTH_MAX)
         return 0;
     if (limit == 0)
         return wanted;

@@ -11,7 +11,6 @@
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_check.h"
 #include "keyspace/apply/apply.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/payload.h"
 #include "keyspace/entry/served_format.h"
@@ -97,9 +96,9 @@ void fl__dispatch_room(void *context, struct fl_node *node)
         fl__client_resume_soon(fl__container(link, struct fl__client, crowd));
 }
 
-const char *fl__dispatch_tokens_advice(const struct fl__client *client, bool may_grow)
+const char *fl__dispatch_tokens_advice(bool may_grow)
 {
-    if (may_grow || !fl__server_has_level(client->server, FL__SCRIPT_OOM_LEVEL))
+    if (may_grow)
         return "";
     return " ONCE tokens and their replies take more than an eighth of it: wait until tokens expire, give new "
            "ones a shorter PX, or send the command without ONCE.";
@@ -113,7 +112,7 @@ static void refuse_growth(struct fl__client *client, const struct fl__command *c
     struct fl__reply *reply = fl__pending_reply(p);
     size_t before = reply != NULL ? reply->size : 0;
     fl__error(reply, FL__CODE_MEMORY_MAX, "command not allowed when used memory > 'maxmemory'.%s",
-              fl__dispatch_tokens_advice(client, fl__command_adds_data(command)));
+              fl__dispatch_tokens_advice(fl__command_adds_data(command)));
     fl__client_count_rejected(client, command,
                               reply != NULL ? fl__reply_since(reply, before) : (struct fl__bytes){0});
     fl__pending_end(p);
@@ -128,9 +127,8 @@ bool fl__dispatch_is_too_much(const struct fl__client *client, bool may_grow)
         return may_grow;
     if (fl__store_knows_token(server->store, client->once.token))
         return false; /* What was done already only gets its reply again. */
-    /* Workers may drain a queue with ONCE. Below that level, a script's -OOM would stay with its token. */
-    return may_grow || !fl__server_has_level(server, FL__SCRIPT_OOM_LEVEL) ||
-           fl__once_tokens_memory(server->store) > server->options.memory_max / TOKENS_PART;
+    /* Workers may drain a queue with ONCE. */
+    return may_grow || fl__once_tokens_memory(server->store) > server->options.memory_max / TOKENS_PART;
 }
 
 static bool refuses_growth(struct fl__client *client, const struct fl__command *command)

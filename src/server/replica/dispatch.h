@@ -65,6 +65,6 @@ void fl__dispatch_end_held(struct fl_server *server); /* The held entry is appli
 /* Whether a call is refused because of maxmemory. What is done once leaves its token, too. */
 bool fl__dispatch_is_too_much(const struct fl__client *client, bool may_grow);
 /* For a call that is too much: a sentence to append to its error if tokens are the cause, else "". */
-const char *fl__dispatch_tokens_advice(const struct fl__client *client, bool may_grow);
+const char *fl__dispatch_tokens_advice(bool may_grow);
 
 #endif

@@ -1,7 +1,6 @@
 /* resync.c - makes all nodes agree after a repair: see resync.h. */
 #include "server/replica/resync.h"
 
-#include "keyspace/entry/levels.h"
 #include "keyspace/store/reorder.h"
 #include "keyspace/store/type.h"
 #include "server/replica/save.h"
@@ -28,7 +27,7 @@ void fl__resync_round(struct fl__server_resync *resync, struct fl_server *server
     if (repaired_at == 0 || status.snapshot < repaired_at) {
         /* In an idle cluster, the marker of this snapshot is also the entry that makes the repair. */
         bool *has_asked = repaired_at == 0 ? &resync->has_asked_before : &resync->has_asked_after;
-        if (status.level >= FL__REORDER_LEVEL && !*has_asked && !fl__saves_are_busy(&status))
+        if (status.ready && !*has_asked && !fl__saves_are_busy(&status))
             *has_asked = fl_node_ask_snapshot(server->node) == FL_OK;
         return;
     }

@@ -6,7 +6,6 @@
  * before it runs, and then on all nodes alike. So the entry says that memory was short where it came from. */
 #include "server/replica/script.h"
 
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/payload.h"
 #include "server/connection/client.h"
 #include "server/state/server.h"
@@ -21,8 +20,7 @@ static bool runs_scripts(const struct fl__command *command)
 struct fl__sender fl__script_sender(const struct fl__client *client, const struct fl__command *command)
 {
     struct fl__sender sender = client->login.sender;
-    sender.is_scarce = runs_scripts(command) && fl__server_is_over_memory(client->server) &&
-                       fl__server_has_level(client->server, FL__SCRIPT_LEVEL);
+    sender.is_scarce = runs_scripts(command) && fl__server_is_over_memory(client->server);
     return sender;
 }
 

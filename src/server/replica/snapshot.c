@@ -104,19 +104,6 @@ static int begin_load(struct fl_server *server)
     return FL_OK;
 }
 
-static void warn_of_misordered(struct fl_server *server)
-{
-    struct fl_node_status status;
-    fl_node_status(server->node, &status);
-    const uint64_t count = fl__store_misordered(server->store);
-    if (count > 0 && status.restored_us == 0)
-        fl__server_log(server, FL_LOG_WARN,
-                       "a restore or recovery with an older version has damaged %" PRIu64
-                       " of the large hashes and sets: writes to them can give wrong answers until level 7 "
-                       "repairs them; when all nodes run this version, run: fairlead upgrade finish",
-                       count);
-}
-
 static int load(void *state, const void *data, size_t size)
 {
     struct fl_server *server = state;
@@ -125,10 +112,7 @@ static int load(void *state, const void *data, size_t size)
     fl__snapshot_catch_up(server);
     if (data == NULL)
         return begin_load(server);
-    const int result = fl__store_load(server->store, data, size);
-    if (result == FL_OK && size == 0)
-        warn_of_misordered(server);
-    return result;
+    return fl__store_load(server->store, data, size);
 }
 
 const struct fl_snapshots fl__snapshot_functions = {

@@ -14,7 +14,6 @@
 
 #include "base/faults.h"
 #include "keyspace/acl/acl.h"
-#include "keyspace/entry/levels.h"
 #include "keyspace/entry/once_format.h"
 #include "keyspace/entry/read_form.h"
 #include "server/admin/drain.h"
@@ -129,16 +128,6 @@ static bool find_credentials(const struct call *call, struct fl__bytes *name, st
     return is_found;
 }
 
-static bool lacks_level(struct fl_server *server, const struct call *call)
-{
-    uint32_t level = fl__call_level(call->command, call->args, call->arg_count);
-    if (call->command->marks & FL__WRAPS_CALL)
-        level = FL__ONCE_LEVEL;
-    if (fl__login_is_changed_by(call->command))
-        return !fl__login_may_change(server);
-    return level > 0 && (server->node == NULL || !fl__server_has_level(server, level));
-}
-
 /* Why the call is refused, if the node's present users and level are current. */
 static enum refusal find_refusal(struct fl__client *client, const struct call *call)
 {
@@ -153,7 +142,8 @@ static enum refusal find_refusal(struct fl__client *client, const struct call *c
         return client->login.proof.has_password ? REFUSAL_PASSWORD : REFUSAL_ANONYMOUS;
     if (!fl__login_allows(client, call->command, call->args, call->arg_count))
         return REFUSAL_RIGHTS;
-    return lacks_level(server, call) ? REFUSAL_LEVEL : REFUSAL_NONE;
+    const uint32_t level = fl__call_level(call->command, call->args, call->arg_count);
+    return fl__server_has_level(server, level) ? REFUSAL_NONE : REFUSAL_LEVEL;
 }
 
 /* QUIT and RESET need no user, and a member's pass is this node's own: the log has no say in them. */

@@ -24,19 +24,19 @@ fl__local_fn fl__local_acl_cat, fl__local_acl_genpass, fl__local_acl_log, fl__lo
     fl__local_config_resetstat, fl__local_config_rewrite, fl__local_config_set, fl__local_discard,
     fl__local_echo, fl__local_exec, fl__local_fairlead_events, fl__local_fairlead_hash,
     fl__local_fairlead_history, fl__local_fairlead_member, fl__local_fairlead_node, fl__local_fairlead_probe,
-    fl__local_fairlead_status, fl__local_function_flush, fl__local_function_list, fl__local_function_stats,
-    fl__local_hello, fl__local_help, fl__local_info, fl__local_lastsave, fl__local_latency_doctor,
-    fl__local_latency_graph, fl__local_latency_histogram, fl__local_latency_history, fl__local_latency_latest,
-    fl__local_latency_reset, fl__local_memory_doctor, fl__local_memory_malloc_stats, fl__local_memory_purge,
-    fl__local_memory_stats, fl__local_multi, fl__local_not_here, fl__local_once, fl__local_ping,
-    fl__local_psubscribe, fl__local_pubsub_channels, fl__local_pubsub_numpat, fl__local_pubsub_numsub,
-    fl__local_pubsub_shardchannels, fl__local_pubsub_shardnumsub, fl__local_punsubscribe, fl__local_quit,
-    fl__local_readonly, fl__local_readwrite, fl__local_reset, fl__local_role, fl__local_save,
-    fl__local_script_debug, fl__local_script_kill, fl__local_select, fl__local_sentinel_address,
-    fl__local_sentinel_ckquorum, fl__local_sentinel_master, fl__local_sentinel_masters,
-    fl__local_sentinel_replicas, fl__local_sentinel_sentinels, fl__local_slowlog_get, fl__local_slowlog_len,
-    fl__local_slowlog_reset, fl__local_ssubscribe, fl__local_subscribe, fl__local_sunsubscribe,
-    fl__local_unsubscribe, fl__local_unwatch, fl__local_wait, fl__local_waitaof, fl__local_watch;
+    fl__local_fairlead_status, fl__local_hello, fl__local_help, fl__local_info, fl__local_lastsave,
+    fl__local_latency_doctor, fl__local_latency_graph, fl__local_latency_histogram, fl__local_latency_history,
+    fl__local_latency_latest, fl__local_latency_reset, fl__local_memory_doctor, fl__local_memory_malloc_stats,
+    fl__local_memory_purge, fl__local_memory_stats, fl__local_multi, fl__local_not_here, fl__local_once,
+    fl__local_ping, fl__local_psubscribe, fl__local_pubsub_channels, fl__local_pubsub_numpat,
+    fl__local_pubsub_numsub, fl__local_pubsub_shardchannels, fl__local_pubsub_shardnumsub,
+    fl__local_punsubscribe, fl__local_quit, fl__local_readonly, fl__local_readwrite, fl__local_reset,
+    fl__local_role, fl__local_save, fl__local_script_debug, fl__local_script_kill, fl__local_select,
+    fl__local_sentinel_address, fl__local_sentinel_ckquorum, fl__local_sentinel_master,
+    fl__local_sentinel_masters, fl__local_sentinel_replicas, fl__local_sentinel_sentinels,
+    fl__local_slowlog_get, fl__local_slowlog_len, fl__local_slowlog_reset, fl__local_ssubscribe,
+    fl__local_subscribe, fl__local_sunsubscribe, fl__local_unsubscribe, fl__local_unwatch, fl__local_wait,
+    fl__local_waitaof, fl__local_watch;
 fl__local_fn fl__local_module_list, fl__local_module_refuse, fl__local_monitor, fl__local_shutdown;
 
 #endif

@@ -178,8 +178,8 @@ static const struct fl_explanation explanations[] = {
      "The other members are down, drained or unfit to lead. If the node leads, the message names each one's cause.",
      "Make one of these members available, and repeat the command. fairlead doctor gives the remedies."},
     {FL__CODE_NOT_FORWARDED, "TRYAGAIN", "not forwarded to that member", "Nothing was done.",
-     "FAIRLEAD FORWARD passes a subcommand to another member. That member is unknown here or not connected, runs a "
-     "version before 0.8.0, is in another term, or does not take administration from this node.",
+     "FAIRLEAD FORWARD passes a subcommand to another member. That member is unknown here or not connected, "
+     "is in another term, or does not take administration from this node.",
      "Send the subcommand to that member itself, or try again through another one."},
     {FL__CODE_NOT_EMBEDDED, "ERR", "does not apply to an embedded node", "Nothing was done.",
      "The node belongs to a program that embeds the library. Its admin port has no keys, and takes only the "

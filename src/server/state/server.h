@@ -62,7 +62,7 @@ struct fl_server {
     const struct fl__cluster_values *cluster; /* The store's settings; likewise. */
     const struct fl__server_hooks *hooks;
     fl_time_us now;          /* As of the latest event. */
-    uint32_t level_seen;     /* Of the log. */
+    uint32_t level_seen;     /* A new entry has at least this level. */
     uint32_t observer_count; /* Clients with CLIENT TRACKING ON, plus those with MONITOR. */
     bool stopping;
     bool kick_is_set;
@@ -113,7 +113,7 @@ void fl__server_log(const struct fl_server *server, int level, const char *forma
 /* Fills in the report of a failure to open the server, and returns `error`. */
 int fl__server_report(struct fl_error_report *report, int error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Whether the log has this level, and entries may be what it says. Levels never fall. */
+/* Whether a new entry will have this level. That is always so up to the floor: see host/node/level.c. */
 bool fl__server_has_level(struct fl_server *server, uint32_t level);
 bool fl__server_is_over_memory(const struct fl_server *server); /* maxmemory is exceeded. */
 void fl__server_keep_alive(struct fl_server *server); /* Tells the engine what tcp-keepalive says. */

@@ -335,10 +335,6 @@ EXEMPTION(NO_MAJORITY_STATE, "silent",
           "guarantees.md",
           "Different states with equal results, if the application has no checksum, or the members have "
           "different versions.")
-EXEMPTION(EARLY_VERSIONS, "version",
-          "The cluster has begun below level 16.",
-          "reference/api-replica.md",
-          "Below level 16, a member that has not yet registered a session does not count.")
 EXEMPTION(VOID_WRITE, "R5",
           "A switch has voided the write.",
           "guarantees.md",

@@ -3,7 +3,6 @@
 #include "sim/machines/replica_coordination.h"
 
 #include "host/node/host.h"
-#include "host/node/level.h"
 #include "host/node/reads.h"
 #include "host/replication/batch.h"
 #include "sim/common/marks.h"
@@ -239,11 +238,8 @@ static bool names_leader(const struct fl__replica_state *state)
 
 /* --------------------------------------------------------------------------------------- timers and peace */
 
-void fl__coordination_check_timer_entry(struct fl__replica_history *history, const struct fl_entry *entry)
+void fl__coordination_check_timer_entry(struct fl__replica_history *history)
 {
-    if (entry->level < FL__LEVEL_RESULTS)
-        fl__life_fail(history->life, FL__RULE_TIMER,
-                      "timer: the log has a timer's entry before its level has begun");
     if (history->life->is_peace && ++history->coordination.vain_timer_count > VAIN_TIMERS_MAX)
         fl__life_fail(history->life, FL__RULE_TIMER,
                       "timer: the leader writes timer's entries while none is due");

@@ -2,9 +2,9 @@
  * replicas. These are the rules, by the names that failures have:
  *
  *   timer    timer() runs only when the deadline has passed, and moves that deadline. In peace each deadline
- *            fires, and few entries are written in vain. No timer's entry is below level 16. Each run is a
+ *            fires, and few entries are written in vain. Each run is a
  *            position of the history, so the rule `result` checks that all members use the same entry.
- *            After a skip from level 17 on, the leader appends none for the same deadline.
+ *            After a skip, the leader appends none for the same deadline.
  *            replica_deadlines.h has a further rule for timers.
  *   missed   When the applier sleeps, each waiting read has run on the state, unless that is hidden.
  *   visible  A local or waiting read sees no state that is quarantined, in doubt, or older than one that its
@@ -88,7 +88,7 @@ bool fl__coordination_end_call(struct fl__replica_state *state, const struct fl_
 /* After each turn of an actor. */
 void fl__coordination_check_process(struct fl__replica_state *state);
 /* The log has this timer's entry. */
-void fl__coordination_check_timer_entry(struct fl__replica_history *history, const struct fl_entry *entry);
+void fl__coordination_check_timer_entry(struct fl__replica_history *history);
 /* Few entries are timers, so in some runs no other entry may be drawn as fatal. */
 bool fl__coordination_may_be_fatal(const struct fl__replica_history *history, const struct fl_entry *entry);
 /* This entry of the batch has no data, so it may be a skipped timer. */

@@ -45,9 +45,6 @@ void fl__deadlines_note_entry(struct fl__replica_history *history, const struct 
                               const struct fl__pack_head *head)
 {
     struct fl__replica_deadlines *deadlines = &history->deadlines;
-    if (entry->level < FL__LEVEL_INPUTS)
-        fl__life_fail(history->life, FL__RULE_DEADLINE,
-                      "deadline: an entry has a deadline before its level has begun");
     if (head->kind == FL__PACK_TIMER) {
         if (!FL__ARRAY_RESERVE(deadlines->logged, deadlines->capacity, deadlines->count + 1, 64))
             fl_panic(__FILE__, __LINE__, "out of memory");

@@ -6,7 +6,7 @@
  *
  *   deadline  A process goes on after a timer only if it had the deadline that the log has for that timer, or
  *             has reported the difference. With releases, a strict process also needs an operator's consent.
- *             In peace, each overtaken timer gets its record. No entry has a deadline below level 18. */
+ *             In peace, each overtaken timer gets its record. */
 #ifndef FL_SIM_MACHINES_REPLICA_DEADLINES_H
 #define FL_SIM_MACHINES_REPLICA_DEADLINES_H
 

@@ -550,7 +550,7 @@ static bool read_state(struct fl__replica_state *state, struct fl_input *in)
     return true;
 }
 
-/* The replica must notice the residue only if this same program has saved the snapshot, from level 18 on. */
+/* The replica must notice the residue only if this same program has saved the snapshot. */
 static bool draws_residue(const struct fl__replica_state *state)
 {
     const struct fl__replica_history *history = state->history;

@@ -33,7 +33,7 @@ static void mark_entry(const struct fl__sessions *sessions, struct fl__replica_h
     if (!entry->data || !fl__pack_get_head(entry->data, entry->size, &head))
         return;
     if (head.kind == FL__PACK_TIMER)
-        fl__coordination_check_timer_entry(history, entry);
+        fl__coordination_check_timer_entry(history);
     if (head.has_deadline)
         fl__deadlines_note_entry(history, entry, &head);
     if (!session)
@@ -41,9 +41,6 @@ static void mark_entry(const struct fl__sessions *sessions, struct fl__replica_h
     if (head.kind == FL__PACK_REGISTRATION)
         fl__mark(result,
                  head.session == session->id ? FL__MARK_SESSION_REPLACED : FL__MARK_REGISTRATION_IGNORED);
-    if (head.digest_count > 0 && entry->level < FL__LEVEL_RESULTS)
-        fl__life_fail(history->life, FL__RULE_RECORD,
-                      "record: a pack has digests before their level has begun");
     if (head.digest_count > 0 && head.session == session->id)
         note_records(history, entry, &head, session);
     if (head.kind != FL__PACK_COMMANDS || head.session != session->id)

@@ -642,7 +642,6 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
     if (life->membership.replaces_victim &&
         life->nodes[n].joins) /* It is a member long before it has a session. */
         process->actors[FL__ENGINE].busy_until = now(&process->driver) + 3 * FL__SECOND;
-    fl__upgrade_set_version(&life->nodes[n]);
     fl__coordination_open(&process->state, node);
     if (process->state.build)
         fl__releases_open(&process->state);

@@ -99,9 +99,7 @@ void fl__replica_programs_see_members(struct fl__replica_programs *programs, con
     if (!programs->has_versions || !node->snapshots.configuration ||
         fl__roster_from_entry(node->snapshots.configuration, &roster) != FL_OK)
         return;
-    const bool was_below_level = life->upgrade.from != 0 && life->upgrade.from < FL__LEVEL_RESULTS;
-    fl__exempt_if(life->result, FL__EXEMPT_EARLY_VERSIONS, was_below_level);
-    for (uint32_t n = 0; n < life->plan.data_count && !was_below_level; n++)
+    for (uint32_t n = 0; n < life->plan.data_count; n++)
         for (uint32_t k = 0; k < roster.count; k++)
             if (strcmp(roster.members[k].name, life->nodes[n].name) == 0 &&
                 programs->hosts[n].version_max < lowest)

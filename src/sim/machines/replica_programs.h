@@ -13,7 +13,7 @@
  *   replay   If a strict member goes wrong at a command whose result it has checked in an earlier process,
  *            that state gives no result, and no member loads it.
  *   version  `lowest_version` never exceeds the highest version that a member has run.
- *   record   The log gets a digest of each result that a caller has got in peace, and none below level 16.
+ *   record   The log gets a digest of each result that a caller has got in peace.
  *   silent   If states differ in the end, a member reports it. A majority makes them equal, if it can. */
 #ifndef FL_SIM_MACHINES_REPLICA_PROGRAMS_H
 #define FL_SIM_MACHINES_REPLICA_PROGRAMS_H

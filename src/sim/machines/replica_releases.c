@@ -19,7 +19,6 @@
 #define PATIENCE_US (2 * FL__SECOND)
 #define STUCK_US (180 * FL__SECOND)
 #define GIVE_UP_US (60 * FL__SECOND)
-#define UPGRADE_DELAY_US (4 * FL__SECOND)
 #define RESCUES_MAX 4
 #define CHECKPOINT "data/" FL__CHECKPOINT_NAME
 
@@ -160,7 +159,6 @@ void fl__releases_start(struct fl__replica_state *state)
                   how == 2 ? "its checkpoint is GONE" : "its checkpoint is DAMAGED");
 }
 
-/* Below level 17, the older version of the library knows no builds. */
 void fl__releases_fill_options(const struct fl__replica_state *state, struct fl__dispatcher *dispatcher,
                                struct fl_node_options *options)
 {
@@ -170,9 +168,6 @@ void fl__releases_fill_options(const struct fl__replica_state *state, struct fl_
     host_of(state)->dispatcher = dispatcher;
     options->crash_record = &host_of(state)->record;
     options->program_id = (uint8_t)build->source[0];
-    const struct fl__upgrade *upgrade = &state->history->life->upgrade;
-    if ((upgrade->old_nodes >> state->member->number & 1) && upgrade->from < FL__LEVEL_RELEASES)
-        return;
     fl__dispatcher_set_build(dispatcher, &named, options);
     (void)snprintf(build->label, sizeof build->label, "%08" PRIx32, (uint32_t)dispatcher->build.id);
 }
@@ -200,7 +195,6 @@ static void find_evidence(const struct fl__replica_state *state)
     struct fl__deployment *host = host_of(state);
     size_t size;
     host->was_judged = fl__release_record_find(&node->release.record, host->dispatcher->build.id) != NULL;
-    host->lacked_names = node->release.record.count == 0;
     host->opened = node->release.record.opened;
     host->evidence_since = host->opened;
     host->has_evidence = host->has_writes = false;
@@ -321,7 +315,7 @@ void fl__releases_check(struct fl__replica_state *state)
     /* A name protects only once the member's own files have a name to compare it with. */
     const bool knows_name = releases->is_named && release->record.count > 0;
     state->is_blind = release->mode == FL__RELEASE_UNADMITTED && !host->has_evidence && !knows_name;
-    state->program.was_wrong |= (state->is_blind || host->lacked_names) && !build->is_compatible;
+    state->program.was_wrong |= state->is_blind && !build->is_compatible;
     /* Local reads may have seen that replay, so it keeps a cut from being automatic. */
     releases->may_need_operator |= state->is_blind && build->logic != releases->serving->logic &&
                                    release->written > release->checkpoint.id.index;
@@ -376,50 +370,12 @@ static void deploy(struct fl__replica_history *history, uint32_t n, struct fl__s
     fl__life_tell(&history->life->nodes[n], "user", false, text);
 }
 
-static bool has_admitted_build(const struct fl_sim_life *life)
-{
-    for (const struct fl__life_node *member = life->nodes; member < life->nodes + life->plan.count; member++)
-        if (member->power == FL__POWER_ON && member->node->release.record.count > 0)
-            return true;
-    return false;
-}
-
-/* Whether Fairlead knows which build has run the writes so far. Below level 17, and until the first build is
- * admitted after that, only checkpoints say so. Then each member needs one, and no fault may take it away. */
-static bool is_protected(const struct fl_sim_life *life)
-{
-    const struct fl__upgrade *upgrade = &life->upgrade;
-    const bool always_had_level = upgrade->from == 0 || upgrade->from >= FL__LEVEL_RELEASES;
-    if (always_had_level || (upgrade->done_at != FL__NEVER && has_admitted_build(life)))
-        return true;
-    if (upgrade->old_nodes != 0 || !life->plan.is_calm || life->membership.every != 0)
-        return false;
-    for (const struct fl__life_node *member = life->nodes; member < life->nodes + life->plan.data_count;
-         member++)
-        if (member->power != FL__POWER_ON || member->node->release.latest.build == 0)
-            return false;
-    return true;
-}
-
-/* In a calm run, the operator finishes an upgrade late, so that the program may change before level 17. */
-static void delay_upgrade(struct fl__replica_history *history)
-{
-    struct fl_sim_life *life = history->life;
-    struct fl__upgrade *upgrade = &life->upgrade;
-    const bool has_only_level_left = upgrade->old_nodes == 0 && upgrade->done_at == FL__NEVER;
-    if (!has_only_level_left || !life->plan.is_calm || history->releases.has_delayed_upgrade ||
-        upgrade->act_at == FL__NEVER)
-        return;
-    history->releases.has_delayed_upgrade = true;
-    upgrade->act_at += UPGRADE_DELAY_US;
-}
-
 static void begin_rollout(struct fl__replica_history *history)
 {
     struct fl__replica_releases *releases = &history->releases;
     struct fl__chance *chance = &releases->chance;
     const struct fl_sim_life *life = history->life;
-    const uint64_t edit = fl__chance_below(chance, is_protected(life) ? 2 * LOGIC : CANNOT_LOAD);
+    const uint64_t edit = fl__chance_below(chance, 2 * LOGIC);
     struct fl__sim_build *build = &releases->builds[releases->build_count];
     *build = *releases->target;
     build->source[0] = (char)('A' + releases->build_count++);
@@ -574,7 +530,6 @@ void fl__releases_act(struct fl__replica_history *history)
     const struct fl__life_node *cut = NULL;
     bool all_pass = true, all_serve = true;
     life->deploy_at = now + POLL_US;
-    delay_upgrade(history);
     maybe_give_up_rollout(history);
     for (struct fl__life_node *member = life->nodes; member < life->nodes + life->plan.data_count; member++) {
         const struct fl__deployment *host = &releases->hosts[member->number];

@@ -42,7 +42,6 @@ struct fl__deployment {
     bool has_evidence;  /* The history on its disk shows that the running build has another logic. */
     bool has_writes;    /* That history has a write on which a trial can try the build. */
     bool was_judged;    /* The configuration on its disk lists that build. */
-    bool lacked_names;  /* That configuration lists no build, so any build replays below the level. */
     bool has_stood_by;
     fl_index opened;         /* The entry that has begun the release on its disk. */
     fl_index evidence_since; /* The entry that had begun the release when has_evidence was set. */
@@ -74,9 +73,8 @@ struct fl__replica_releases {
     uint32_t rescue_count;  /* Since the end of the faults. */
     fl_index void_until;    /* The history has been rid of the void writes up to here. */
     bool lacked_proof;      /* A compatible build has stood by, because no trial was possible. */
-    bool has_delayed_upgrade;
-    bool has_accepted;     /* An operator has used FL_SKIP_ACCEPT in this run. */
-    bool has_fingerprints; /* The program is like a binding: see fl_output_set_fingerprint(). */
+    bool has_accepted;      /* An operator has used FL_SKIP_ACCEPT in this run. */
+    bool has_fingerprints;  /* The program is like a binding: see fl_output_set_fingerprint(). */
     bool is_named, damages_checkpoints, may_need_operator;
     bool is_rolling, is_clean; /* The present rollout. */
     fl_time_us stepped_at, pause_us;

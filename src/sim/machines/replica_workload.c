@@ -34,7 +34,7 @@ static void apply(void *context, const struct fl_command *command, struct fl_out
     const uint64_t hash = absorb(state, command), choice = hash >> 32 & 63;
     if (choice < 12)
         state->deadline_us = choice == 0 ? 0 : command->time_us + ((uint64_t)1 << 2 * choice) - 4;
-    else if (choice == 12 && command->level >= FL__LEVEL_RELEASES)
+    else if (choice == 12)
         state->deadline_us = FL__DEADLINE_INVALID;
     (void)fl_output_write(result, state, (size_t)(hash >> 16 & 0xffff) % STATE_SIZE);
 }

@@ -272,7 +272,6 @@ static void read_state(struct fl__password_model *model, const struct fl__life_n
     model->list_hash = list_hash;
     model->change_count = user->password_changes;
     model->listed_count = user->passwords.count;
-    model->admits_unknown = user->admits_unknown;
 }
 
 void fl__password_model_look(struct fl__password_model *model)
@@ -348,8 +347,7 @@ void fl__password_model_play_old_version(struct fl__password_model *model, const
 {
     const uint32_t k = model->files->running[node->number];
     const bool is_old = node->life->upgrade.old_nodes >> node->number & 1;
-    if (!is_old || k == FL__NO_VOTE || node->power != FL__POWER_ON || !fl__node_status_of(node).ready ||
-        !fl__server_has_level(node->server, FL__FILE_HOLDERS_LEVEL))
+    if (!is_old || k == FL__NO_VOTE || node->power != FL__POWER_ON || !fl__node_status_of(node).ready)
         return;
     struct fl__file_record record = {.kind = FL__FILE_HELD, .holder = 1 + node->number};
     const struct fl__user *user = node->server->users->plain;
@@ -381,11 +379,7 @@ static bool is_on_data_node(const struct fl__password_files *files, uint32_t sec
 
 static bool must_be_agreed(const struct fl__password_model *model, uint32_t k)
 {
-    const uint32_t first_level = life_of(model)->upgrade.from;
-    const bool may_refuse_unknown = first_level != 0 && first_level < FL__FILE_HOLDERS_LEVEL;
     const enum fl__password_standing standing = model->secrets[k].standing;
-    if (standing == FL__PASSWORD_IS_UNKNOWN)
-        return model->admits_unknown || !may_refuse_unknown;
     return standing != FL__PASSWORD_IS_AGREED && standing != FL__PASSWORD_IS_REVOKED;
 }
 

@@ -50,7 +50,6 @@ struct fl__password_model {
     int64_t change_count;  /* The user's `password_changes`. */
     uint32_t listed_count; /* Of all its passwords. */
     bool is_closed;        /* The cluster, or its source, has had a password. */
-    bool admits_unknown;   /* False: an entry of an old level has revoked all passwords that are not added. */
     uint32_t open_resets;  /* As `open_revocations`. */
     /* Below the level, as bits: the secrets that a node has proposed as its own, and those in the log. */
     uint32_t offered_secrets, held_secrets;

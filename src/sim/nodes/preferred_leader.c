@@ -186,7 +186,7 @@ bool fl__preferred_leader_has_returned(struct fl_sim_life *life)
             return true; /* A leader does not return to a member whose state differs. */
     struct fl__life_node *leader = find_leader(life);
     const struct outlook outlook = leader ? take_outlook(leader) : (struct outlook){.term = 0};
-    if (leader && fl__node_status_of(leader).level_known < FL__LEVEL_PLACEMENT)
+    if (leader && fl__node_status_of(leader).level_known == FL__LEVEL_FIRST)
         return true; /* Its state machine has no snapshots. */
     if (leader)
         operate(leader, &outlook);

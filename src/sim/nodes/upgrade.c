@@ -1,13 +1,17 @@
-/* upgrade.c - a cluster that begins at an older level, and is upgraded node by node.
+/* upgrade.c - a cluster that begins with an older version, and gets the new one.
  *
  * An older version is this one with a lower limit on the level that it knows. While the faults go on, an
- * operator restarts one node after the other with the new version. Then the operator asks for the new level,
- * or it begins by itself. Clients send the commands of all levels from the start.
+ * operator restarts one node of the previous release after the other with the new version. Then the operator
+ * asks for the new level, or it begins by itself. Clients send their commands from the start.
+ *
+ * A bare state machine may also begin below the floor (host/node/level.c). The operator then restarts all
+ * nodes at once, whatever their logs hold. Servers and replicas no longer write the entries of those levels.
  *
  *   V14  When all nodes run the new version and are connected, the new level begins in time (phases.c).
+ *        No command enters the log below the floor.
  *   V15  No command is refused because of a level that was in force when the command was sent. This is also
  *        checked in runs without an upgrade.
- *   A9   Some processes name their application, and others do not, as in older versions. No node refuses a
+ *   A9   Some processes name their application, and others do not. No node refuses a
  *        peer or a directory as another application's. */
 #include "sim/nodes/upgrade.h"
 
@@ -37,9 +41,10 @@ void fl__upgrade_draw(struct fl_sim_life *life)
     if (!fl__chance_is(chance, life->archive ? 2 * UPGRADE_CHANCE : UPGRADE_CHANCE) ||
         life->options->without >> FL_SIM_UPGRADE & 1)
         return;
-    const uint32_t oldest = life->plan.has_replicas ? FL__LEVEL_RESULTS - 1 : FL__LEVEL_FIRST;
-    const uint32_t any = (uint32_t)fl__chance_from(chance, oldest, FL__LEVEL_MAX - 1);
-    upgrade->from = fl__chance_is(chance, 500) ? FL__LEVEL_MAX - 1 : any;
+    /* From this level on, a configuration holds all that a bare state machine can put there. */
+    const uint32_t old = (uint32_t)fl__chance_from(chance, FL__LEVEL_PLACEMENT, FL__LEVEL_FLOOR - 1);
+    const bool is_bare = !life->tenant->runs_servers && !life->plan.has_replicas;
+    upgrade->from = fl__chance_is(chance, 250) || !is_bare ? FL__LEVEL_FLOOR : old;
     upgrade->old_nodes = (1u << life->plan.count) - 1;
     upgrade->every = fl__chance_octave(chance, 20, 600) * FL__MILLISECOND;
     upgrade->act_at = FL__SECOND / 2 + upgrade->every;
@@ -57,7 +62,8 @@ void fl__upgrade_set_version(struct fl__life_node *node)
         fl__level_limit(node->node, upgrade->from);
 }
 
-uint32_t fl__upgrade_committed_level(const struct fl__life_node *node)
+/* The level of the entries that follow all that a running node knows as committed. */
+static uint32_t committed_level(const struct fl__life_node *node)
 {
     return fl__level_at(node->node, node->node->status.commit + 1);
 }
@@ -84,7 +90,7 @@ static void act(struct fl_sim_life *life)
         const struct fl__life_node *node = &life->nodes[n];
         if (node->power != FL__POWER_ON)
             continue;
-        if (upgrade->old_nodes == 0 && fl__upgrade_committed_level(node) == FL__LEVEL_MAX) {
+        if (upgrade->old_nodes == 0 && committed_level(node) == FL__LEVEL_MAX) {
             upgrade->done_at = fl__life_now(life);
             upgrade->act_at = FL__NEVER;
             fl__mark(life->result, FL__MARK_UPGRADED);
@@ -95,6 +101,8 @@ static void act(struct fl_sim_life *life)
     }
     if (upgrade->old_nodes != 0)
         replace_one_version(life);
+    while (upgrade->old_nodes != 0 && upgrade->from < FL__LEVEL_FLOOR)
+        replace_one_version(life); /* The two versions have no protocol in common. */
 }
 
 void fl__upgrade_resume(struct fl_sim_life *life)
@@ -116,13 +124,22 @@ void fl__upgrade_hurry(struct fl_sim_life *life)
     upgrade->act_at = fl__life_now(life);
 }
 
-/* A level begins only with all members. So a node may be lost for good only after the upgrade, and a disk
- * only at a level at which its member can be replaced. */
+/* A level begins only with all members. So before it, a disk may be lost only if its member is replaced. */
 static bool allows_loss(const struct fl__life_node *node)
 {
     const struct fl_sim_life *life = node->life;
     return life->upgrade.done_at != FL__NEVER ||
-           (life->membership.every > 0 && fl__upgrade_committed_level(node) >= FL__LEVEL_MEMBERS);
+           (life->membership.every > 0 && committed_level(node) > FL__LEVEL_FIRST);
+}
+
+void fl__upgrade_judge_command(const struct fl__life_node *node, const struct fl_entry *entry)
+{
+    if (node->life->upgrade.from == 0 || entry->level >= fl__level_floor(node->node))
+        return;
+    char text[160];
+    (void)snprintf(text, sizeof text, "V14: a command of %s has entered the log at level %u, below the floor",
+                   node->name, (unsigned)entry->level);
+    fl__life_fail(node->life, FL__RULE_V14, text);
 }
 
 void fl__upgrade_judge_error(struct fl_sim_life *life, const char *error, fl_time_us asked_at)

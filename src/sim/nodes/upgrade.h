@@ -1,5 +1,4 @@
-/* upgrade.h - a rolling upgrade during a run: the cluster begins at an older level, and its nodes get the new
- * version one by one. */
+/* upgrade.h - an upgrade during a run: the cluster begins at an older level, and gets the new version. */
 #ifndef FL_SIM_NODES_UPGRADE_H
 #define FL_SIM_NODES_UPGRADE_H
 
@@ -8,6 +7,7 @@
 #include "sim/common/chance.h"
 
 struct fl__life_node;
+struct fl_entry;
 
 struct fl__upgrade {
     struct fl__chance chance;
@@ -20,7 +20,7 @@ struct fl__upgrade {
     fl_time_us done_at;
 };
 
-/* Draws whether this run of servers or replicas has an upgrade. */
+/* Draws whether this run has an upgrade. */
 void fl__upgrade_draw(struct fl_sim_life *life);
 /* A node was opened: gives it its version. */
 void fl__upgrade_set_version(struct fl__life_node *node);
@@ -30,8 +30,8 @@ void fl__upgrade_resume(struct fl_sim_life *life);
 void fl__upgrade_hurry(struct fl_sim_life *life);
 /* Judges an error reply to a command that was sent at `asked_at`. */
 void fl__upgrade_judge_error(struct fl_sim_life *life, const char *error, fl_time_us asked_at);
-/* The level of the entries that follow all that a running node knows as committed. */
-uint32_t fl__upgrade_committed_level(const struct fl__life_node *node);
+/* Judges the entry of a command that this process has proposed. */
+void fl__upgrade_judge_command(const struct fl__life_node *node, const struct fl_entry *entry);
 void fl__upgrade_check_peers(const struct fl__life_node *node); /* A9, for a running node. */
 
 extern const struct fl__life_module fl__upgrade_life_module;

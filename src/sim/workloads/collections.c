@@ -1,5 +1,5 @@
 /* collections.c - a client that alone writes to two sets, a hash, a list and a sorted set, and compares each
- * reply with its own model. At the highest level it also uses a stream, HyperLogLogs, geospatial commands and
+ * reply with its own model. It also uses a stream, HyperLogLogs, geospatial commands and
  * SORT.
  *
  * It knows what they hold. Each of its commands stands behind ONCE, and is sent again, through any node,
@@ -285,11 +285,9 @@ static void draw_command(struct collections *workload)
     const uint32_t k = (uint32_t)fl__chance_below(&workload->chance, ELEMENTS);
     workload->number++;
     workload->is_answered = false;
-    /* Before the upgrade, a newer command would be refused and repeated, and hold up all others. */
-    const bool is_upgraded = workload->redis->life->upgrade.done_at != FL__NEVER;
-    if (is_upgraded && fl__chance_is(&workload->chance, 250))
+    if (fl__chance_is(&workload->chance, 250))
         draw_stream_command(workload, k);
-    else if (is_upgraded && fl__chance_is(&workload->chance, 250))
+    else if (fl__chance_is(&workload->chance, 250))
         draw_derived_command(workload, k);
     else if (fl__chance_is(&workload->chance, 250))
         draw_score_command(workload, k);

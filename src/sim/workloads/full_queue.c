@@ -5,14 +5,12 @@
  * limit only for the moment of a move, so that the other workloads go on.
  *
  *   L42  Each job is in one of the two sets. */
-#include "keyspace/entry/levels.h"
 #include "server/state/server.h"
 #include "sim/common/chance.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/life.h"
 #include "sim/nodes/power.h"
-#include "sim/nodes/upgrade.h"
 #include "sim/workloads/client.h"
 #include "sim/workloads/redis.h"
 #include "sim/workloads/workload.h"
@@ -95,14 +93,6 @@ static void move_job(struct queue *queue)
     fl__client_ask(&queue->client, "SUNION jobs:0 jobs:1", on_listed, queue);
 }
 
-/* Below that level, a move can lose its job. */
-static bool has_level(const struct queue *queue)
-{
-    const struct fl__life_node *node = &queue->redis->life->nodes[queue->client.node];
-    return node->power == FL__POWER_ON && node->server != NULL &&
-           fl__upgrade_committed_level(node) >= FL__SCRIPT_OOM_LEVEL;
-}
-
 static void do_round(struct fl_io_op *op)
 {
     struct queue *queue = op->owner;
@@ -114,7 +104,7 @@ static void do_round(struct fl_io_op *op)
         fl__client_move(&queue->client, (uint32_t)fl__chance_below(&queue->chance, life->plan.data_count));
     if (fl__client_is_idle(&queue->client) && !queue->has_jobs)
         fl__client_ask(&queue->client, "SADD jobs:0 0 1 2 3", on_added, queue);
-    else if (fl__client_is_idle(&queue->client) && has_level(queue))
+    else if (fl__client_is_idle(&queue->client))
         move_job(queue);
     fl__client_send(&queue->client);
     fl__workload_after(queue->redis, ROUND_US, &queue->timer, do_round, queue);

@@ -256,6 +256,8 @@ static void apply(void *state, const struct fl_entry *entry, struct fl_request *
     lodging->is_offered = true;
     lodging->offered =
         (struct applied){.entry = hash_entry(entry), .time_us = entry->time_us, .lacks_state = true};
+    if (request)
+        fl__upgrade_judge_command(lodging->node, entry);
     if (request && entry->index > home->acknowledged)
         home->acknowledged = entry->index;
     lodging->machine.apply(lodging->machine.state, entry, request);
@@ -445,6 +447,7 @@ static void on_opened(void *state, struct fl_node *opened, const struct fl_error
     if (!opened)
         return;
     opened->checks_invariants = true;
+    fl__upgrade_set_version(lodging->node);
     if (user->opened)
         resume(lodging);
     if (user->snapshots)

@@ -28,9 +28,9 @@ struct queue_deletion {
     struct fl__chance chance;
     struct fl_io_op timer;
     struct fl__sim_client consumer, producer;
-    uint32_t queue;            /* The number of this round's key. */
-    bool is_blocked;           /* The consumer has got no element in this round. */
-    bool is_pushed, is_judged; /* RPUSH was acknowledged; the round began at the highest level. */
+    uint32_t queue;  /* The number of this round's key. */
+    bool is_blocked; /* The consumer has got no element in this round. */
+    bool is_pushed;  /* RPUSH was acknowledged. */
     fl_time_us pushed_at;
     uint32_t deleted[DELETED_MAX], deleted_count; /* A ring of the latest queues that were deleted. */
 };
@@ -71,7 +71,7 @@ static void on_deleted(void *context, uint32_t list, const char *bytes, size_t s
 {
     struct queue_deletion *deletion = context;
     (void)list, (void)size;
-    if (!bytes || !deletion->is_pushed || !deletion->is_judged)
+    if (!bytes || !deletion->is_pushed)
         return;
     deletion->deleted[deletion->deleted_count++ % DELETED_MAX] = deletion->queue;
     if (bytes[0] == '0' && deletion->is_blocked && !deletion->consumer.first)
@@ -140,7 +140,6 @@ static void begin_round(struct fl_io_op *op)
     count_deleted(deletion);
     deletion->queue++;
     deletion->is_pushed = false;
-    deletion->is_judged = life->upgrade.done_at != FL__NEVER;
     snprintf(line, sizeof line, "BLPOP queue%" PRIu32 " 0", deletion->queue);
     fl__client_ask(&deletion->consumer, line, on_popped, deletion);
     fl__client_send(&deletion->consumer);

@@ -303,20 +303,11 @@ static void use_leases(struct set_member *member, struct fl_node_options *option
     options->lease_us = TIMEOUT_US / 2;
 }
 
-TEST(test_leases_and_older_members_keep_a_group_awake)
+TEST(test_leases_keep_a_group_awake)
 {
     struct group_set *set = set_create(3);
     set->adjust = use_leases;
     assert_stays_awake(set_start_all(set, 1));
-
-    set = start(3);
-    assert_int_equal(set_add(member_in(set, 0)), FL_OK);
-    fl__world_advance(set->world, AT_ONCE_US);
-    fl__transport_named(&member_in(set, 0)->node->transport, "p2")->channel->protocol =
-        FL__PROTOCOL_SLEEP - 1;
-    fl__transport_named(&member_in(set, 2)->node->transport, "p0")->channel->protocol =
-        FL__PROTOCOL_SLEEP - 1;
-    assert_stays_awake(set);
 }
 
 static void on_preferred(void *context, int result)

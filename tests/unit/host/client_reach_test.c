@@ -20,7 +20,7 @@ struct port {
     struct fl_io_listener *listener;
     char address[FL_ADDRESS_MAX];
     uint32_t probes;
-    bool is_old; /* The node neither sends nor expects probes, like an embedded node or one of 0.10.0. */
+    bool is_embedded; /* The node neither sends nor expects probes, like an embedded node. */
 };
 
 static struct nodes nodes;
@@ -54,7 +54,7 @@ static void open_node(uint32_t n)
     fl__address_complete(listen, "127.0.0.1:1"); /* The host of all peer ports. */
     nodes.options.client = port->address;
     assert_int_equal(nodes_open(&nodes, n), FL_OK);
-    if (!port->is_old)
+    if (!port->is_embedded)
         fl__node_enable_client_probes(node_of(n));
     port->io = nodes.hosts[n].io;
     (void)!port->io->vtable->listen(port->io, &port->listener, listen, false, on_accept, port);
@@ -306,10 +306,10 @@ TEST(test_a_broken_link_is_not_reported_as_a_blocked_port)
     finish();
 }
 
-TEST(test_an_older_member_is_not_probed_and_counts_for_neither_side)
+TEST(test_an_embedded_member_is_not_probed_and_counts_for_neither_side)
 {
     prepare(3);
-    ports[2].is_old = true;
+    ports[2].is_embedded = true;
     start();
     filter(EVERYONE, 0, DROP);
     expect_leader_stays(0, 30 * SECOND);
@@ -317,7 +317,7 @@ TEST(test_an_older_member_is_not_probed_and_counts_for_neither_side)
     finish();
 
     prepare(5);
-    ports[1].is_old = true;
+    ports[1].is_embedded = true;
     start();
     filter(EVERYONE, 0, DROP);
     assert_int_not_equal(expect_handover(), 1);
@@ -327,7 +327,7 @@ TEST(test_an_older_member_is_not_probed_and_counts_for_neither_side)
 TEST(test_embedded_nodes_send_no_probes)
 {
     prepare(3);
-    ports[0].is_old = ports[1].is_old = ports[2].is_old = true;
+    ports[0].is_embedded = ports[1].is_embedded = ports[2].is_embedded = true;
     start();
     assert_int_equal(ports[0].probes + ports[1].probes + ports[2].probes, 0);
     assert_null(node_of(0)->client_probe);
@@ -520,12 +520,11 @@ TEST(test_a_loopback_address_on_another_machine_is_not_probed)
 
 /* ---------------------------------------------------------------------------------------------- the frame */
 
-TEST(test_a_state_of_an_older_version_has_no_results)
+TEST(test_a_state_has_the_results_of_probes_with_or_without_local_values)
 {
     const struct fl__peer_state sent = {
         .obstacle = FL_OBSTACLE_CLIENT_PORT,
         .client_probes = {.is_enabled = true, .roster_hash = 77, .reached = 0x8001, .unreached = 6}};
-    const size_t probes_size = 13, later_size = 6; /* The apply window and the local values follow. */
     struct fl__buffer buffer = {0};
     struct fl__frame frame;
     struct fl__peer_state got;
@@ -535,10 +534,10 @@ TEST(test_a_state_of_an_older_version_has_no_results)
     assert_int_equal(got.obstacle, FL_OBSTACLE_CLIENT_PORT);
     assert_true(got.client_probes.is_enabled && got.client_probes.roster_hash == 77);
     assert_true(got.client_probes.reached == 0x8001 && got.client_probes.unreached == 6);
-    frame.meta_size -= later_size + 1;
-    assert_int_equal(fl__frame_get_state(&frame, &got), FL_EMESSAGE);
-    frame.meta_size -= probes_size - 1;
+    frame.meta_size--; /* Protocol 9 has no local values. */
     assert_int_equal(fl__frame_get_state(&frame, &got), FL_OK);
-    assert_false(got.client_probes.is_enabled || got.client_probes.reached || got.client_probes.unreached);
+    assert_int_equal(got.client_probes.reached, 0x8001);
+    while (frame.meta_size-- > 0)
+        assert_int_equal(fl__frame_get_state(&frame, &got), FL_EMESSAGE);
     fl__buffer_release(&buffer);
 }

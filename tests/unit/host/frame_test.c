@@ -302,9 +302,6 @@ static void test_an_answer_to_a_joining_node_has_as_many_ancestors_as_fit(void *
     }
     got = write_and_read(&(struct fl__hello){.level = 4, .script_hash = 9});
     assert_true(got.script_hash == 9 && got.pass == 0 && got.list_hash == 0);
-
-    sent.level = 0; /* The form of the first release has no place for them. */
-    assert_int_equal(write_and_read(&sent).ancestry.count, 0);
 }
 
 static void test_a_login_and_the_member_of_a_refusal_fit_beside_the_longest_names(void **state)

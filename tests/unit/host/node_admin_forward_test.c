@@ -57,11 +57,6 @@ static int ask_removal(struct nodes *nodes, uint32_t at, const char *name, struc
     return fl_node_ask_change(nodes->hosts[at].node, &change, on_changed, answer);
 }
 
-static struct fl__channel *channel_between(struct nodes *nodes, uint32_t from, uint32_t to)
-{
-    return fl__transport_slot(&nodes->hosts[from].node->transport, nodes_status(nodes, to).id)->channel;
-}
-
 /* Sends a transfer to any voter, without waiting for a leader. */
 static void send_transfer(struct nodes *nodes, uint32_t from, uint32_t to, fl_index known,
                           struct answer *answer)
@@ -154,17 +149,6 @@ TEST(test_a_lost_reply_and_a_close_leave_the_outcome_unknown)
     nodes_close(&nodes, other);
     assert_int_equal(sent.outcome.result, FL_EUNKNOWN);
     assert_int_equal(unsent.outcome.result, FL_ESTOPPED);
-    nodes_end(&nodes);
-}
-
-TEST(test_an_older_leader_gets_no_frame_that_it_does_not_know)
-{
-    struct nodes nodes;
-    struct answer answer = {0};
-    const uint32_t leader = start(&nodes, 3), follower = (leader + 1) % 3;
-    channel_between(&nodes, follower, leader)->protocol = FL__PROTOCOL_ADMIN - 1;
-    assert_int_equal(fl_node_ask_upgrade(nodes.hosts[follower].node, on_done, &answer), FL_OK);
-    assert_int_equal(await_answer(&nodes, &answer), FL_EVERSION);
     nodes_end(&nodes);
 }
 

@@ -117,18 +117,6 @@ TEST(test_a_copy_fills_a_distant_link)
     }
 }
 
-TEST(test_a_source_of_an_earlier_release_gets_at_most_eight_requests)
-{
-    struct copy copy;
-    begin(&copy, false, 12 * MIB);
-    open_at_a_distance(&copy, 0);
-    (void)await_received(&copy, 1);
-    struct fl_node *node = copy.nodes->hosts[copy.receiver].node;
-    fl__transport_slot(&node->transport, node->status.leader)->channel->protocol = FL__PROTOCOL_SLEEP;
-    assert_in_range(await_received(&copy, 12 * MIB), 7, 8);
-    end(&copy);
-}
-
 TEST(test_heartbeats_and_commands_pass_a_copy_on_a_narrow_link)
 {
     for (int is_on_disk = 0; is_on_disk < 2; is_on_disk++) {

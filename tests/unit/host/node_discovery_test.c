@@ -23,8 +23,11 @@ static void fill_list(struct fl_node_member *members, uint32_t count)
 
 static struct fl__hello empty_node(const struct fl__sightings *sightings, uint32_t k)
 {
-    struct fl__hello hello = {
-        .is_unused = true, .boot = 10 + k, .list_hash = fl__sightings_list_hash(sightings)};
+    struct fl__hello hello = {.protocol_min = FL__PROTOCOL_MIN,
+                              .protocol_max = FL__PROTOCOL_MAX,
+                              .is_unused = true,
+                              .boot = 10 + k,
+                              .list_hash = fl__sightings_list_hash(sightings)};
     memcpy(hello.name, sightings->members[k].name, sizeof hello.name);
     memcpy(hello.address, sightings->members[k].address, sizeof hello.address);
     return hello;
@@ -130,24 +133,34 @@ TEST(test_a_witness_with_a_log_keeps_two_empty_data_nodes_from_a_bootstrap)
     assert_waits(decide(&sightings, LATER_US), "n2 has shown that one exists");
 }
 
+TEST(test_a_node_neither_joins_nor_bootstraps_with_a_version_that_it_cannot_connect_to)
+{
+    struct fl__sightings sightings;
+    begin_rules(&sightings, 0);
+    assert_int_equal(decide(&sightings, 10 * QUIET_US).step, FL_DISCOVERY_BOOTSTRAP);
+    struct fl__hello hellos[] = {empty_node(&sightings, 1), member(&sightings, 1, 9)};
+    for (size_t k = 0; k < sizeof hellos / sizeof *hellos; k++) {
+        hellos[k].protocol_min = 1;
+        hellos[k].protocol_max = FL__PROTOCOL_MIN - 1;
+        hear(&sightings, 1, hellos[k]);
+        assert_waits(decide(&sightings, 10 * QUIET_US), "cannot work with n1: " FL__PROTOCOLS_DIFFER);
+    }
+}
+
 TEST(test_a_witness_joins_no_cluster_that_cannot_have_one)
 {
     struct fl__sightings sightings;
     begin_rules(&sightings, 2);
     sightings.is_witness = true;
     struct fl__hello hello = member(&sightings, 0, 9);
-    hello.protocol_max = FL__PROTOCOL_WITNESSES - 1;
     hello.level = FL__LEVEL_FIRST;
     hello.is_on_disk = true;
-    hear(&sightings, 0, hello);
-    assert_waits(decide(&sightings, 0), "n0 runs a version before 0.11.0");
-    hello.protocol_max = FL__PROTOCOL_WITNESSES;
     hear(&sightings, 0, hello);
     assert_waits(decide(&sightings, 0), "n0 keeps its state on disk");
     hello.is_on_disk = false;
     hear(&sightings, 0, hello);
     assert_waits(decide(&sightings, 0), "the state machine of n0 has no snapshots");
-    hello.level = FL__LEVEL_WITNESSES;
+    hello.level = FL__LEVEL_FLOOR;
     hear(&sightings, 0, hello);
     assert_int_equal(decide(&sightings, 0).step, FL_DISCOVERY_JOIN);
 }

@@ -560,23 +560,36 @@ TEST(test_a_member_that_catches_up_does_not_die_first)
     nodes_end(&nodes);
 }
 
-TEST(test_skipping_begins_its_level_once_no_member_is_too_old)
+TEST(test_a_skip_leaves_level_1_once_all_members_have_snapshots)
 {
-    for (uint32_t level = 6; level < FL__LEVEL_SKIPS; level++) {
-        begin_at(3, 24, level);
-        world.knows[0] = world.knows[1] = 0;
-        const fl_index index = poison(0);
-        assert_int_equal(ask(find_leader(), index, FL_SKIP_FORCED), FL_EVERSION);
-        assert_non_null(strstr(world.report.text, "n2 runs an older version"));
-        world.knows[2] = 0;
-        restart(2);
-        run(10 * NODES_SECOND);
-        assert_int_equal(nodes_status(&nodes, 0).level, level);
-        skip_entry(index, FL_SKIP_EVERYWHERE);
-        assert_int_equal(nodes_status(&nodes, 0).level, FL__LEVEL_SKIPS);
-        expect_state(0);
-        nodes_end(&nodes);
+    begin_at(3, 24, FL__LEVEL_FIRST);
+    world.knows[0] = world.knows[1] = 0;
+    const fl_index index = poison(0);
+    assert_int_equal(ask(find_leader(), index, FL_SKIP_FORCED), FL_EVERSION);
+    assert_non_null(strstr(world.report.text, "the state machine of n2 has no snapshots"));
+    world.knows[2] = 0;
+    restart(2);
+    run(10 * NODES_SECOND);
+    assert_int_equal(nodes_status(&nodes, 0).level, FL__LEVEL_FIRST);
+    skip_entry(index, FL_SKIP_EVERYWHERE);
+    assert_int_equal(nodes_status(&nodes, 0).level, FL__LEVEL_FLOOR);
+    expect_state(0);
+    nodes_end(&nodes);
+}
+
+TEST(test_a_fatal_entry_below_the_floor_can_be_skipped)
+{
+    begin_at(3, 25, FL__LEVEL_MEMBERS);
+    const fl_index index = poison(0);
+    for (uint32_t n = 0; n < 3; n++) {
+        world.knows[n] = 0;
+        restart(n);
     }
+    run(20 * NODES_SECOND);
+    skip_entry(index, FL_SKIP_FORCED);
+    assert_int_equal(nodes_status(&nodes, 0).level, FL__LEVEL_FLOOR);
+    expect_state(0);
+    nodes_end(&nodes);
 }
 
 static fl_index fatal_tick;

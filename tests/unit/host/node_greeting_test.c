@@ -3,7 +3,6 @@
 #include "host/net/frame.h"
 #include "host/net/frame_kinds.h"
 #include "host/node/host.h"
-#include "host/node/level.h"
 #include "host/node/roster.h"
 #include "log/log.h"
 #include "support/nodes.h"
@@ -117,55 +116,32 @@ TEST(test_a_late_greeting_of_a_living_process_is_no_disk_gone_back_in_time)
     nodes_release(&nodes);
 }
 
-/* As the first release greets: it says nothing of levels, and has no words for them. */
-TEST(test_an_older_version_that_knows_too_little_hears_that_it_is_to_be_upgraded)
+/* A restored node of the older version probes for clusters that still run. */
+TEST(test_a_version_before_the_previous_release_is_refused_but_its_probes_are_answered)
 {
     struct nodes nodes;
     struct peer peer;
     struct fl__refuse refuse;
     nodes_init(&nodes, 3, 2);
-    for (uint32_t n = 0; n < 3; n++) {
-        assert_int_equal(nodes_open(&nodes, n), FL_OK);
-        fl__level_limit(nodes.hosts[n].node, 2);
-    }
-    (void)nodes_await_leader(&nodes);
-    assert_true(nodes_settle(&nodes, 5 * NODES_SECOND));
+    nodes_open_all(&nodes);
+    nodes_must_settle(&nodes, 5 * NODES_SECOND);
     struct fl__hello hello = hello_of_second(&nodes);
     nodes_close(&nodes, 1);
     hello.boot++;
-    hello.level = 0;
-    struct fl__frame frame = greet(&nodes, &peer, 0, &hello);
-    assert_int_equal(fl__frame_get_refuse(&frame, &refuse), FL_OK);
-    assert_int_equal(refuse.why, FL__REFUSED_VERSION);
-    leave(&peer);
-    nodes_release(&nodes);
-}
-
-/* Version 0.10.0 overlooks the role in a greeting. */
-TEST(test_an_older_version_neither_creates_a_cluster_with_a_witness_nor_adds_one)
-{
-    struct nodes nodes;
-    struct peer peer;
-    struct fl__refuse refuse;
-    struct fl__hello answer;
-    nodes_init(&nodes, 3, 3);
-    assert_int_equal(nodes_open(&nodes, 1), FL_OK);
-    struct fl__hello hello = hello_of_second(&nodes);
-    nodes_close(&nodes, 1);
-    nodes.options.is_witness = true;
-    assert_int_equal(nodes_open(&nodes, 0), FL_OK);
-    hello.founded = false;
-    hello.protocol_max = FL__PROTOCOL_WITNESSES - 1;
-    hello.level = FL__LEVEL_WITNESSES - 1;
+    hello.protocol_min = 1;
+    hello.protocol_max = FL__PROTOCOL_MIN - 1;
     struct fl__frame frame = greet(&nodes, &peer, 0, &hello);
     assert_int_equal(fl__frame_get_refuse(&frame, &refuse), FL_OK);
     assert_int_equal(refuse.why, FL__REFUSED_VERSION);
     leave(&peer);
 
-    hello.founded = hello.is_question = true;
-    frame = greet(&nodes, &peer, 0, &hello);
-    assert_int_equal(fl__frame_get_hello(&frame, &answer), FL_OK);
-    assert_true(answer.level < FL__LEVEL_MEMBERS);
+    hello.is_question = true;
+    assert_int_equal(greet(&nodes, &peer, 0, &hello).kind, FL__FRAME_HELLO);
+    leave(&peer);
+
+    hello.is_question = false;
+    hello.protocol_max = FL__PROTOCOL_MIN;
+    assert_int_equal(greet(&nodes, &peer, 0, &hello).kind, FL__FRAME_HELLO);
     leave(&peer);
     nodes_release(&nodes);
 }

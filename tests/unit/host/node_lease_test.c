@@ -115,11 +115,11 @@ TEST(test_a_lease_needs_the_setting_on_the_leader_and_a_majority)
     }
 }
 
-TEST(test_leases_begin_with_their_level)
+TEST(test_level_1_has_no_leases)
 {
     struct nodes nodes;
     struct fl_error_report report;
-    begin(&nodes, 7, FL__LEVEL_LEASES - 1);
+    begin(&nodes, 7, FL__LEVEL_FIRST);
     assert_false(reads_at_once(&nodes, 0));
     for (uint32_t n = 0; n < 3; n++) {
         nodes_close(&nodes, n);
@@ -386,6 +386,6 @@ static uint32_t count_warnings(bool saves, uint32_t level)
 TEST(test_each_node_without_snapshots_warns_once_and_a_healthy_one_never)
 {
     assert_int_equal(count_warnings(true, 0), 0);
-    assert_int_equal(count_warnings(true, FL__LEVEL_LEASES - 1), 1);
+    assert_int_equal(count_warnings(true, FL__LEVEL_FIRST), 1);
     assert_int_equal(count_warnings(false, 0), 3);
 }

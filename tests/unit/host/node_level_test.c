@@ -157,7 +157,7 @@ TEST(test_who_knows_less_is_refused_afterwards)
     nodes_run(&nodes, 5 * NODES_SECOND);
     struct fl_node_status status = nodes_status(&nodes, 2);
     assert_true(status.damaged);
-    assert_non_null(strstr(status.damage, "upgrade the older one")); /* Words that the first release has. */
+    assert_non_null(strstr(status.damage, "this version is too old"));
     assert_int_equal(status.level, 1);
     assert_true(events(&nodes, leader, FL_NODE_REFUSED) > 0);
     replace(&nodes, 2, 2);

@@ -112,7 +112,7 @@ TEST(test_no_head_is_saved_while_a_member_knows_no_snapshots)
     struct disk_nodes cluster;
     disk_init(&cluster, 2, 2);
     assert_int_equal(nodes_open(&cluster.nodes, 0), FL_OK);
-    fl__level_limit(cluster.nodes.hosts[0].node, FL__LEVEL_SNAPSHOTS - 1);
+    fl__level_limit(cluster.nodes.hosts[0].node, FL__LEVEL_FIRST);
     nodes_open_all(&cluster.nodes);
     disk_write(&cluster, 100);
     nodes_run(&cluster.nodes, NODES_SECOND);

@@ -241,19 +241,6 @@ TEST(test_a_member_without_an_answer_says_so_at_once)
     nodes_release(&nodes);
 }
 
-TEST(test_a_member_of_an_older_version_gets_no_question)
-{
-    start(3);
-    channel_between(0, 2)->protocol = channel_between(2, 0)->protocol = FL__PROTOCOL_POLLS - 1;
-    const uint64_t connection = channel_between(0, 2)->number;
-    assert_int_equal(fl__poll_reach(nodes.hosts[0].node), FL__POLL_UNREACHABLE);
-    expect_quick_poll(1, false);
-    nodes_run(&nodes, 2 * NODES_SECOND);
-    assert_int_equal(channel_between(0, 2)->number,
-                     connection); /* A frame of protocol 9 would have ended it. */
-    nodes_release(&nodes);
-}
-
 TEST(test_closing_a_node_ends_its_polls)
 {
     start(3);

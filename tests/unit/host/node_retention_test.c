@@ -111,21 +111,6 @@ TEST(test_every_member_retains_its_log_because_it_may_become_the_leader)
     finish_with_one_snapshot(&transfer);
 }
 
-/* The receiver's announcements are erased, as if it ran an earlier release. */
-TEST(test_the_source_retains_its_log_for_a_receiver_that_announces_nothing)
-{
-    struct transfer transfer;
-    begin(&transfer, 1 << 30);
-    struct fl_node *leader = transfer.nodes.hosts[transfer.leader].node;
-    const fl_id receiver = nodes_status(&transfer.nodes, transfer.receiver).id;
-    transfer.nodes.command_size = 1000; /* A log that is smaller than the state is retained anyway. */
-    for (int k = 0; k < 100 && transfer.nodes.hosts[transfer.receiver].loads == 0; k++) {
-        fl__transport_slot(&leader->transport, receiver)->state.receiving = 0;
-        write_and_save(&transfer, 1);
-    }
-    finish_with_one_snapshot(&transfer);
-}
-
 TEST(test_a_receiver_that_is_gone_or_hangs_retains_nothing_for_long)
 {
     for (int hangs = 0; hangs < 2; hangs++) {

@@ -647,7 +647,7 @@ TEST(test_the_log_stays_short_unless_every_member_reports_ample_space)
     disk_free = 4096 * mebibyte;
     nodes_run(&nodes, NODES_SECOND / 2);
     assert_false(saves_after(&nodes, leader, 64 * mebibyte));
-    standing_at(&nodes, leader, small)->space = FL__SPACE_UNTOLD;
+    standing_at(&nodes, leader, small)->space = FL__SPACE_LITTLE;
     assert_true(saves_after(&nodes, leader, 64 * mebibyte));
     standing_at(&nodes, leader, small)->space = FL__SPACE_AMPLE;
     assert_false(saves_after(&nodes, leader, 64 * mebibyte));
@@ -659,34 +659,4 @@ TEST(test_the_log_stays_short_unless_every_member_reports_ample_space)
     nodes_close(&nodes, small);
     assert_true(saves_after(&nodes, leader, 64 * mebibyte));
     nodes_end(&nodes);
-}
-
-TEST(test_a_follower_with_little_space_asks_a_leader_of_an_earlier_release_for_snapshots)
-{
-    const uint64_t disk_free = 4095 * mebibyte;
-    struct nodes nodes;
-    const uint32_t leader = open_beside_small_disk(&nodes, &disk_free), small = (leader + 1) % 3;
-    assert_false(saves_after(&nodes, small, 64 * mebibyte)); /* This leader decides by its own log. */
-    standing_at(&nodes, small, leader)->space = FL__SPACE_UNTOLD;
-    standing_at(&nodes, (leader + 2) % 3, leader)->space = FL__SPACE_UNTOLD;
-    const fl_index before = nodes_status(&nodes, small).snapshot;
-    nodes_run(&nodes, NODES_SECOND);
-    assert_true(nodes_status(&nodes, small).snapshot > before);
-    assert_false(saves_after(&nodes, small, 63 * mebibyte));
-    assert_false(saves_after(&nodes, (leader + 2) % 3, 64 * mebibyte));
-    nodes_end(&nodes);
-}
-
-TEST(test_the_state_frame_of_an_earlier_release_tells_no_space)
-{
-    struct fl__buffer buffer = {0};
-    struct fl__peer_state standing;
-    struct fl__frame frame;
-    const size_t at = fl__frame_begin(&buffer, FL__FRAME_STATE);
-    fl__buffer_number(&buffer, 3, 1);
-    assert_int_equal(fl__frame_end(&buffer, at, 0), FL_OK);
-    assert_int_equal(fl__frame_open(buffer.data, buffer.size, &frame), FL_OK);
-    assert_int_equal(fl__frame_get_state(&frame, &standing), FL_OK);
-    assert_true(standing.takes_part && standing.space == FL__SPACE_UNTOLD && standing.receiving == 0);
-    fl__buffer_release(&buffer);
 }

@@ -217,18 +217,6 @@ TEST(test_a_witness_creates_no_cluster_with_states_on_disk)
     disk_end(&cluster);
 }
 
-TEST(test_a_witness_creates_no_cluster_below_its_level)
-{
-    struct nodes nodes;
-    nodes_init(&nodes, 3, 1);
-    for (uint32_t n = 0; n < 2; n++) {
-        assert_int_equal(open_as(&nodes, n, DATA), FL_OK);
-        fl__level_limit(nodes.hosts[n].node, FL__LEVEL_WITNESSES - 1);
-    }
-    check_refused_founders(&nodes, FL_REFUSAL_VERSION, "which has no witnesses");
-    nodes_end(&nodes);
-}
-
 /* ------------------------------------------------------------------------------------------------ changes */
 
 TEST(test_a_data_node_becomes_a_witness_by_replacement_and_back)
@@ -352,11 +340,11 @@ TEST(test_the_last_data_voter_that_is_up_does_not_go)
     nodes_end(&nodes);
 }
 
-TEST(test_a_witness_is_added_only_after_the_upgrade_to_its_level)
+TEST(test_a_witness_is_added_only_after_the_cluster_has_left_level_1)
 {
     struct nodes nodes;
     open_founders(&nodes, "dd");
-    fl__level_limit(nodes.hosts[1].node, FL__LEVEL_WITNESSES - 1);
+    fl__level_limit(nodes.hosts[1].node, FL__LEVEL_FIRST);
     nodes_must_settle(&nodes, 10 * NODES_SECOND);
     const uint32_t witness = start_joiner(&nodes, WITNESS, NULL);
     assert_int_equal(change(&nodes, forced(adding(&nodes, witness))).why, FL_CHANGE_WITNESS_LEVEL);

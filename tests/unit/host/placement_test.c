@@ -477,14 +477,13 @@ TEST(test_a_preference_is_refused_or_answered)
     nodes_end(&nodes);
 }
 
-/* A version that knows only level 10 could not read a configuration with zones. */
-TEST(test_below_its_level_zones_are_shown_but_not_recorded)
+TEST(test_at_level_1_zones_are_shown_but_not_recorded)
 {
     struct nodes nodes;
     nodes_init(&nodes, 3, 12);
     for (uint32_t n = 0; n < 3; n++) {
         open_node(&nodes, n);
-        fl__level_limit(nodes.hosts[n].node, FL__LEVEL_PLACEMENT - 1);
+        fl__level_limit(nodes.hosts[n].node, FL__LEVEL_FIRST);
     }
     const uint32_t leader = nodes_await_leader(&nodes);
     nodes_run(&nodes, 3 * SECOND);

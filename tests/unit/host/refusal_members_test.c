@@ -309,7 +309,10 @@ static struct request *new_request(const struct cluster *cluster)
     request = (struct request){
         .want = {.what = FL_CHANGE_ADD, .name = "n7", .address = NEW_ADDRESS, .probe = &request.probe},
         .probe = {.is_answered = true,
-                  .hello = {.incarnation = NEW_ID, .name = "n7", .level = FL__LEVEL_MAX}},
+                  .hello = {.incarnation = NEW_ID,
+                            .name = "n7",
+                            .level = FL__LEVEL_MAX,
+                            .protocol_max = FL__PROTOCOL_MIN}},
         .now = cluster->node->roster,
     };
     memcpy(request.probe.hello.cluster_id, cluster->nodes.cluster_id, sizeof request.probe.hello.cluster_id);
@@ -371,6 +374,7 @@ static void test_a_new_member_is_refused_if_one_fact_is_wrong(void **state)
     expect_verdict(cluster, SET_TEXT(r->probe.hello.name, "n70"), FL_CHANGE_OTHER_NAME);
     expect_verdict(cluster, r->want.id = NEW_ID + 1, FL_CHANGE_OTHER_NAME);
     expect_verdict(cluster, r->probe.hello.level = r->now.level - 1, FL_CHANGE_VERSION);
+    expect_verdict(cluster, r->probe.hello.protocol_max--, FL_CHANGE_VERSION);
     expect_verdict(cluster, r->probe.hello.founded = true, FL_CHANGE_USED);
     expect_verdict(cluster, rename_new_node(r, "n1"), FL_CHANGE_EXISTS);
     expect_verdict(cluster, SET_TEXT(r->want.address, cluster->node->advertise), FL_CHANGE_EXISTS);

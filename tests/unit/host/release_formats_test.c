@@ -41,11 +41,7 @@ TEST(test_random_reports_come_back_and_short_ones_are_refused)
         assert_memory_equal(&read, &report, sizeof report);
         assert_memory_equal(&read_record, &record, offsetof(struct fl__release_record, count));
         assert_memory_equal(read_record.builds, record.builds, sizeof record.builds);
-        frame.meta_size -= 16; /* As version 0.10.0 sends it. */
-        assert_int_equal(fl__release_frame_get(&frame, &read, &read_record), FL_OK);
-        assert_int_equal(read.fingerprint + read_record.void_until, 0);
-        const uint64_t short_size = fl__memory_random(&random) % (frame.meta_size + 15);
-        frame.meta_size = short_size < frame.meta_size ? short_size : short_size + 1;
+        frame.meta_size = fl__memory_random(&random) % frame.meta_size;
         assert_int_equal(fl__release_frame_get(&frame, &read, &read_record), FL_EMESSAGE);
         fl__buffer_release(&out);
     }

@@ -158,7 +158,7 @@ TEST(test_random_rules_about_holders_survive_a_snapshot)
             const char *const *form = forms[rand_r(&random) % 10];
             snprintf(command, sizeof command, "acl setuser default %s%064d%s", form[0], rand_r(&random) % 8,
                      form[1]);
-            (void)apply_as(&log, NULL, 0, FL__FILE_HOLDERS_LEVEL, command);
+            (void)apply_as(&log, NULL, 0, FL__AGREEMENT_LEVEL - 1, command);
             expect_same_after_loading(log.store);
         }
         assert_true(fl__store_users(log.store)->plain->tracks_files);

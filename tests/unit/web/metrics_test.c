@@ -1,7 +1,6 @@
 /* metrics_test.c - /metrics as Prometheus reads it: every line parses, every family is described once,
  * histograms add up; and what is written about metrics elsewhere (docs/reference/metrics.md, the dashboard,
  * the alerts) names those that exist, and the document all of them. */
-#include "keyspace/entry/levels.h"
 #include "resp/reply.h"
 #include "server/monitor/metrics.h"
 #include "server/monitor/stats.h"
@@ -299,7 +298,6 @@ static void test_compacted_replies_are_counted_also_after_resetstat(void **state
     (void)state;
     struct world *world = world_create();
     struct fl__overview overview;
-    world->node->status.level = FL__FEEDS_LEVEL;
     world_wait(world, 200000);
     struct fl_io_stream *client = client_connect(world);
     expect(client, "FEED CREATE f PREFIX a", "+OK\r\n");

@@ -141,7 +141,6 @@ static void open_site(struct site *site, const char *password)
     snprintf(site->world->server->settings.client, sizeof site->world->server->settings.client,
              "127.0.0.1:%u", (unsigned)ntohs(address.sin_port));
     site->world->node->status.peers[0].pass = PASS;
-    site->world->node->status.level = FL__ACL_LEVEL;
     assert_int_equal(fl_web_start(&site->web, site->world->server, &options, &report), FL_OK);
     site->port = fl_web_port(site->web);
     world_wait(site->world, 200000);
