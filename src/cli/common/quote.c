@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 
 #include <string.h>
+#include <unistr.h>
 
 /* The size of the character at `at`, if it is printable and needs no backslash; otherwise 0. */
 static size_t plain_size(struct fl__bytes text, size_t at, enum fl__quoting quoting)
@@ -39,42 +40,19 @@ void fl__print_quoted(struct fl__bytes text, enum fl__quoting quoting, FILE *out
     fputc('"', out);
 }
 
-/* The length of the UTF-8 character that the bytes begin with; 0 if they do not begin with one. */
-static size_t character_size(const unsigned char *bytes, size_t size)
-{
-    static const unsigned char heads[] = {0xc2, 0xe0, 0xf0, 0xf5};
-    size_t length = bytes[0] < 0x80 ? 1 : 0;
-    for (size_t k = 0; k < 3 && length == 0; k++) {
-        if (bytes[0] >= heads[k] && bytes[0] < heads[k + 1])
-            length = k + 2;
-    }
-    if (length == 0 || length > size)
-        return 0;
-    for (size_t i = 1; i < length; i++) {
-        if ((bytes[i] & 0xc0) != 0x80)
-            return 0;
-    }
-    bool overlong = (bytes[0] == 0xe0 && bytes[1] < 0xa0) || (bytes[0] == 0xf0 && bytes[1] < 0x90);
-    bool outside = (bytes[0] == 0xed && bytes[1] > 0x9f) || (bytes[0] == 0xf4 && bytes[1] > 0x8f);
-    return overlong || outside ? 0 : length;
-}
-
 /* Prints a character that is not plain, or a byte that begins no character. Returns its size. */
 static size_t print_json_escape(const unsigned char *bytes, size_t size, FILE *out)
 {
-    const size_t length = character_size(bytes, size);
-    unsigned code = length == 0   ? 0xdc00u + bytes[0]
-                    : length == 1 ? bytes[0]
-                                  : bytes[0] & 0xffu >> (length + 1);
-    for (size_t k = 1; k < length; k++)
-        code = code << 6 | (bytes[k] & 0x3fu);
+    ucs4_t character;
+    const int length = u8_mbtoucr(&character, bytes, size);
+    const unsigned code = length > 0 ? character : 0xdc00u + bytes[0];
     if (code == '"' || code == '\\')
         fprintf(out, "\\%c", (char)code);
     else if (code <= 0xffff)
         fprintf(out, "\\u%04x", code);
     else
         fprintf(out, "\\u%04x\\u%04x", 0xd800 + ((code - 0x10000) >> 10), 0xdc00 + (code & 0x3ff));
-    return length > 0 ? length : 1;
+    return length > 0 ? (size_t)length : 1;
 }
 
 void fl__print_json_string(struct fl__bytes text, FILE *out)

@@ -5,11 +5,14 @@
 #include "cli/common/settings.h"
 #include "cli/common/value.h"
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
+#include <unistr.h>
+#include <uniwidth.h>
 
 #define WRAP_MIN 24   /* Columns that a column which wraps wants beside the others. */
 #define WRAP_INDENT 4 /* Where it stands below them. */
@@ -43,12 +46,29 @@ unsigned fl__terminal_width(void)
     return 80;
 }
 
+size_t fl__text_fit(struct fl__bytes text, unsigned width, unsigned *used)
+{
+    size_t size = 0;
+    *used = 0;
+    while (size < text.size) {
+        ucs4_t character; /* U+FFFD for bytes that are not UTF-8, as a terminal shows them. */
+        const int length = u8_mbtouc(&character, (const uint8_t *)text.data + size, text.size - size);
+        const int known = uc_width(character, "UTF-8");
+        const unsigned columns =
+            known >= 0 ? (unsigned)known : 1; /* A control character has no known width. */
+        if (columns > width - *used)
+            break;
+        *used += columns;
+        size += (size_t)length;
+    }
+    return size;
+}
+
 unsigned fl__text_width(const char *text)
 {
-    unsigned width = 0;
-    for (; *text != '\0'; text++)
-        width += ((unsigned char)*text & 0xc0) != 0x80;
-    return width;
+    unsigned used;
+    (void)fl__text_fit(fl__bytes_of(text), UINT_MAX, &used);
+    return used;
 }
 
 unsigned fl__number_width(uint64_t number)
@@ -61,24 +81,21 @@ unsigned fl__number_width(uint64_t number)
 
 size_t fl__text_bytes(const char *text, unsigned width)
 {
-    size_t i = 0;
-    for (; text[i] != '\0'; i++) {
-        if (((unsigned char)text[i] & 0xc0) != 0x80 && width-- == 0)
-            break;
-    }
-    return i;
+    unsigned used;
+    return fl__text_fit(fl__bytes_of(text), width, &used);
 }
 
 void fl__print_wrapped(FILE *out, const char *text, unsigned indent, unsigned width)
 {
     unsigned column = 0;
     while (*text != '\0') {
-        size_t size = strcspn(text, " ");
-        if (column > 0 && column + 1 + size > width) {
+        unsigned used;
+        const size_t size = fl__text_fit((struct fl__bytes){text, strcspn(text, " ")}, UINT_MAX, &used);
+        if (column > 0 && column + 1 + used > width) {
             fputc('\n', out);
             column = 0;
         }
-        column += (unsigned)size + (unsigned)fprintf(out, "%*s", column > 0 ? 1 : (int)indent, "");
+        column += used + (unsigned)fprintf(out, "%*s", column > 0 ? 1 : (int)indent, "");
         fwrite(text, 1, size, out);
         text += size + strspn(text + size, " ");
     }

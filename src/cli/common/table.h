@@ -1,7 +1,10 @@
 /* table.h - output for a terminal: its width, colours, wrapped text, and tables with aligned columns. Widths
- * count the columns of UTF-8 text, not its bytes. */
+ * count the columns of UTF-8 text, not its bytes: a Chinese character takes two, and a combining mark
+ * none. */
 #ifndef FL_CLI_COMMON_TABLE_H
 #define FL_CLI_COMMON_TABLE_H
+
+#include "base/number.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,6 +26,8 @@ void fl__print_wrapped(FILE *out, const char *text, unsigned indent, unsigned wi
 /* The rest of a line, from column `left` on; what does not fit goes on below, from that column on. As it is
  * if there are no 20 columns for it. */
 void fl__print_hanging(FILE *out, const char *text, unsigned left, unsigned width);
+/* The bytes of as many whole characters as fit into `width` columns. *used: their columns. */
+size_t fl__text_fit(struct fl__bytes text, unsigned width, unsigned *used);
 /* Columns that UTF-8 text takes. */
 unsigned fl__text_width(const char *text);
 unsigned fl__number_width(uint64_t number); /* Its digits. */

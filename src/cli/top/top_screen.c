@@ -237,21 +237,22 @@ size_t fl__screen_cut(const char *line, size_t size, unsigned width, unsigned *u
             k += k < size;
             continue;
         }
-        bool begins = ((unsigned char)line[k] & 0xc0) != 0x80;
-        if (begins && *used == width)
+        const char *escape = memchr(line + k, '\033', size - k);
+        const struct fl__bytes plain = {line + k, escape != NULL ? (size_t)(escape - line) - k : size - k};
+        unsigned columns;
+        const size_t fitting = fl__text_fit(plain, width - *used, &columns);
+        *used += columns;
+        k += fitting;
+        if (fitting < plain.size)
             break;
-        *used += begins;
-        k++;
     }
     return k;
 }
 
 void fl__screen_line(FILE *out, const char *line, size_t size, unsigned width, unsigned *used)
 {
-    unsigned hidden;
     size_t cut = fl__screen_cut(line, size, width, used);
-    (void)fl__screen_cut(line + cut, size - cut, 1, &hidden);
-    if (hidden == 0 || width < 2) {
+    if (cut == size || width < 2) {
         fwrite(line, 1, cut, out);
         return;
     }

@@ -256,6 +256,27 @@ static void test_tables_fit_and_no_line_of_them_ends_in_blanks(void **state)
                         "A    B\n    WHAT IT IS\naa  10\na    9\n    some words for the last\n    column\n");
 }
 
+static void test_a_chinese_character_takes_two_columns_and_a_combining_mark_none(void **state)
+{
+    (void)state;
+    static const char *const titles[] = {"KEY", "VALUE"};
+    static const char *const cells[] = {"用户", "一二三四", "e\xcc\x81", "a一二三"};
+    char text[128] = "";
+    struct fl__table table;
+    FILE *file = tmpfile();
+    fl__table_init(&table, 2, titles);
+    for (size_t k = 0; k < sizeof cells / sizeof cells[0]; k++)
+        fl__table_add(&table, FL__PLAIN, "%s", cells[k]);
+    fl__table_print(&table, file, false, 12);
+    fl__table_release(&table);
+    fl__print_wrapped(file, "一二 三 四", 0, 7);
+    rewind(file);
+    assert_true(fread(text, 1, sizeof text - 1, file) > 0);
+    fclose(file);
+    assert_string_equal(text, "KEY   VALUE\n用户  一二…\ne\xcc\x81     a一二…\n一二 三\n四\n");
+    assert_int_equal(fl__text_width("…·█░│"), 5);
+}
+
 /* ----------------------------------------------------------------------------------------------- settings */
 
 static void test_config_says_all_about_a_setting_and_who_set_it(void **state)
@@ -548,6 +569,7 @@ int main(void)
         cmocka_unit_test(test_help_fits_in_eighty_columns),
         cmocka_unit_test(test_help_of_a_first_word_has_its_verbs_and_no_others),
         cmocka_unit_test(test_tables_fit_and_no_line_of_them_ends_in_blanks),
+        cmocka_unit_test(test_a_chinese_character_takes_two_columns_and_a_combining_mark_none),
         cmocka_unit_test(test_config_says_all_about_a_setting_and_who_set_it),
         cmocka_unit_test(test_config_and_check_list_every_setting),
         cmocka_unit_test(test_help_of_up_says_how_nodes_share_the_memory),

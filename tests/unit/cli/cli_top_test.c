@@ -196,10 +196,10 @@ TEST(test_a_line_that_is_cut_says_so)
         const char *line, *shown;
         unsigned width, used;
     } cases[] = {
-        {"abcd", "abcd", 4, 4},
-        {"abcde", "abc…", 4, 4},
-        {"ab\033[0m", "ab\033[0m", 2, 2},
-        {"\033[32mabc\033[0m", "\033[32ma…", 2, 2},
+        {"abcd", "abcd", 4, 4},           {"abcde", "abc…", 4, 4},
+        {"中文", "中文", 4, 4},           {"中文字", "中…", 4, 3},
+        {"abc中", "abc…", 4, 4},          {"abe\xcc\x81", "abe\xcc\x81", 3, 3},
+        {"ab\033[0m", "ab\033[0m", 2, 2}, {"\033[32mabc\033[0m", "\033[32ma…", 2, 2},
     };
     for (size_t k = 0; k < sizeof cases / sizeof cases[0]; k++) {
         char *text = NULL;
