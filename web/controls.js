@@ -7,7 +7,7 @@ import { icon } from './icons.js';
 import { encode } from './link.js';
 import { closeElsewhere } from './popup.js';
 import { title } from './story.js';
-import { textOf } from './text.js';
+import { readText } from './text.js';
 
 const SIZE_MAX = 1 << 20;
 
@@ -101,8 +101,9 @@ export function create(element, page) {
     if (!chosen) return;
     if (chosen.size > SIZE_MAX) page.oncomplain(page.t('error.too-long'));
     else {
-      const text = textOf(new Uint8Array(await chosen.arrayBuffer()));
-      await page.trail.go('', () => page.load(text, {}));
+      const { text, error } = readText(new Uint8Array(await chosen.arrayBuffer()));
+      if (error) page.oncomplain(page.t(error));
+      else await page.trail.go('', () => page.load(text, {}));
     }
   }
 

@@ -379,6 +379,9 @@ const en = {
   'error.step': 'The story no longer has a step named {0}. Choose the scenario again to have it back.',
   'error.lesson': 'The lesson {0} could not be loaded ({1}). Is the server still there?',
   'error.too-long': 'That file is larger than a megabyte: no scenario is.',
+  'error.utf-16': 'That file is in UTF-16, or is not text. Save it as UTF-8, and open it again.',
+  'error.encoding': 'That file is not in UTF-8, but perhaps in Windows-1252 or GBK. Save it as UTF-8, and open it again.',
+  'error.line-ends': 'A line of that file ends in a carriage return (CR) alone. Save it with LF or CRLF, and open it again.',
 };
 
 const zh = {
@@ -743,6 +746,9 @@ const zh = {
   'error.step': '故事中已没有名为 {0} 的步骤。重新选择场景即可恢复。',
   'error.lesson': '课程 {0} 无法加载（{1}）。服务器还在吗？',
   'error.too-long': '文件大于一兆字节：没有这么大的场景。',
+  'error.utf-16': '该文件是 UTF-16 编码，或者不是文本。请另存为 UTF-8 后重新打开。',
+  'error.encoding': '该文件不是 UTF-8 编码，可能是 GBK 或 Windows-1252。请另存为 UTF-8 后重新打开。',
+  'error.line-ends': '该文件中有一行仅以回车符（CR）结尾。请改用 LF 或 CRLF 换行，保存后重新打开。',
 };
 
 export const languages = {

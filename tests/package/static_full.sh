@@ -129,9 +129,9 @@ try_without_nodes() {
     run 0 help serve
     run 0 explain FL3001
     run 0 completion bash
-    printf 'name = db1\r\n' | iconv -t UTF-16 >utf16.conf
-    run 0 serve --config utf16.conf --check
-    grep -q db1 "$said" || fail "a file in UTF-16 is misread: $(cat "$said")"
+    printf '\357\273\277name = db1\r\n' >windows.conf
+    run 0 serve --config windows.conf --check
+    grep -q db1 "$said" || fail "a file with a byte-order mark and CRLF is misread: $(cat "$said")"
     run 0 sim run $work/scenario
     run 0 sim fuzz --seeds 1..2 --what cores
     run 0 sim replay 1 --what cores

@@ -144,6 +144,25 @@ const tests = {
     assert.equal((await run('cli', 'DEL', 'option', '--nodes', '--no', '--timeout')).stderr, '');
   },
 
+  async 'a file of commands may have a byte-order mark and CRLF, and ends at a line that is not UTF-8'() {
+    const feed = async (bytes) => {
+      const job = session();
+      job.child.stdin.end(bytes);
+      return [await job.ended, job.stdout, job.stderr];
+    };
+    assert.deepEqual(await feed('\ufeffSET form 值\r\nGET form\r\n'), [0, 'OK\n值\n', '']);
+    for (const [bytes, answers, cause] of [
+      [Buffer.from('PING\nSET form é\nDEL form\n', 'latin1'), 'PONG\n', /line 2 is not in UTF-8/],
+      [Buffer.from('\ufeffDEL form\r\n', 'utf16le'), '', /line 1 is in UTF-16/],
+      ['DEL other\rGET form\r', '', /line 1 ends in a carriage return/],
+    ]) {
+      const [code, stdout, stderr] = await feed(bytes);
+      assert.deepEqual([code, stdout], [2, answers]);
+      assert.match(stderr, cause);
+    }
+    assert.equal((await run('cli', 'GET', 'form')).stdout, '值\n');
+  },
+
   async 'a host and a port are named as for redis-cli'() {
     const said = await new Promise((resolve) =>
       execFile(binary, ['cli', '-h', '127.0.0.1', '-p', values.port, 'PING'], (error, stdout) => resolve(stdout)),

@@ -157,7 +157,8 @@ async function composeSharedFile(site) {
   await site.startAll();
   const clients = await Clients.begin(site, 'old');
 
-  await awaitLine(site.voters, /keeps its password/, () => fs.truncateSync(shared));
+  await awaitLine(site.voters, /keeps its password: .* UTF-16/, () => fs.writeFileSync(shared, 'new\n', 'utf16le'));
+  await awaitLine(site.voters, /keeps its password: it cannot/, () => fs.truncateSync(shared));
   await site.expect('refused', null, '');
   await awaitLine(site.voters, FILE_HAS_CHANGED, () => fs.appendFileSync(shared, 'sec'));
   await site.awaitVerdict('accepted', 'sec'); // No node can know that more will follow.

@@ -229,7 +229,8 @@ async function checkTypedLogs() {
     return stdout;
   };
   const figure8 = 'S1: 1 2 4\r\nS2: 1 2\r\nS3: 1 2\r\nS4: 1\r\nS5: 1 3\r\n';
-  const said = await expect(check(Buffer.from(`\ufeff${figure8}`, 'utf16le')), 0, /Term 3: S5 is elected by/);
+  await expect(check(Buffer.from(`\ufeff${figure8}`, 'utf16le')), 2, /is in UTF-16[^]*save it as UTF-8/);
+  const said = await expect(check(`\ufeff${figure8}`), 0, /Term 3: S5 is elected by/);
   const link = new URLSearchParams(/learn#(\S+)/.exec(said)[1]);
   assert.equal(link.get('logs'), figure8.replaceAll('\r', '').trim());
   await expect(check(figure8, '--leader', 'S5'), 0, /S5 asks whether entry 2 has term 3; S1 rejects[^]*&leader=4\n/);

@@ -13,7 +13,7 @@ import { causeOf, judge } from '../../web/panels/verdict.js';
 import { endOfLine, markOf, neighbour } from '../../web/steps.js';
 import { partsOf, placeOf, showsOf, title } from '../../web/story.js';
 import { languages, translate } from '../../web/strings.js';
-import { textOf } from '../../web/text.js';
+import { readText } from '../../web/text.js';
 
 test("while members change, the health is that of the leader's voters", () => {
   const set = (names, needs) => ({ names: [...names], needs });
@@ -477,21 +477,16 @@ test('nodes are parted by links that are cut in both directions, and only where 
   assert.deepEqual(groups([['D', 'A'], ['D', 'B'], ['D', 'C'], ['D', 'E']]), ['ABCDE']);
 });
 
-test('a file that somebody opens is read whatever it was saved as', () => {
-  const story = 'title Café\nnodes A B\n';
-  const little = Buffer.from(story, 'utf16le');
-  const big = Buffer.from(little).swap16();
-  const old = story.replaceAll('\n', '\r');
-  for (const bytes of [
-    Buffer.from(story),
-    Buffer.from(`\ufeff${story.replaceAll('\n', '\r\n')}`),
-    Buffer.from(old),
-    little,
-    big,
-    Buffer.concat([Buffer.of(0xff, 0xfe), little]),
-    Buffer.concat([Buffer.of(0xfe, 0xff), big]),
+test('a file that somebody opens is read as UTF-8, or refused by its cause', () => {
+  const story = 'title Café\nnodes 甲 B\n';
+  for (const saved of [story, `\ufeff${story.replaceAll('\n', '\r\n')}`])
+    assert.deepEqual(readText(Buffer.from(saved)), { text: story });
+  for (const [bytes, error] of [
+    [Buffer.from(story, 'utf16le'), 'error.utf-16'],
+    [Buffer.from(`\ufeff${story}`, 'utf16le').swap16(), 'error.utf-16'],
+    [Buffer.from('title Café\n', 'latin1'), 'error.encoding'],
+    [Buffer.from(story.replaceAll('\n', '\r')), 'error.line-ends'],
   ])
-    assert.equal(textOf(bytes), story);
-  assert.equal(textOf(Buffer.from(story, 'latin1')), story.replace('é', '\ufffd'));
-  assert.equal(textOf(Buffer.of()), '');
+    assert.deepEqual(readText(bytes), { error });
+  assert.deepEqual(readText(Buffer.of()), { text: '' });
 });

@@ -1,141 +1,35 @@
-/* config.c - the configuration file: lines `name = value`, read by inih.
+/* config.c - reads the settings of `serve` from the configuration file. base/config_line.h has its syntax.
  *
- * Names are those of the options without dashes; "redis.NAME" is a setting as CONFIG SET takes it, which
- * CONFIG REWRITE writes and the server checks when it opens. # and ; begin a comment, at a line's start or
- * behind a blank. A value may stand in quotes, and holds these signs there. There are no sections. A name
- * stands once; a list (bootstrap) may go on in lines that begin with blanks, after a comma at the end of the
- * one before. A mistake stops the reading: a server must not start with half of its settings.
- *
- * inih takes ; for a comment within quotes too, and any line that begins with a blank for one that goes on.
- * So it is given the lines without comments and such blanks, and each ; that is left as HIDDEN. */
+ * * Names are those of the options without dashes; "redis.NAME" is a setting as CONFIG SET takes it, which
+ * CONFIG REWRITE writes and the server checks when it opens. A name stands once. A mistake stops the reading:
+ * a server must not start with half of its settings. */
 #include "cli/common/settings.h"
 
+#include "base/config_line.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/text_file.h"
 #include "cli/common/value.h"
 
-#include <ini.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#define REDIS_PREFIX "redis."
-#define HIDDEN '\x01'
-#define NO_BREAK_SPACE "\xc2\xa0"
-
 struct reader {
     struct fl__settings *settings;
-    const char *path, *next; /* The next line. */
-    unsigned line;
-    bool goes_on;     /* The list of the line before. */
-    bool is_indented; /* The line. */
-    bool failed;      /* And it was said why. */
+    const char *path;
+    struct fl__config_line line;
+    const struct fl__option *option; /* Of the last line with a name. */
     /* What the file gave so far, by place: a list that goes on is joined here. */
     char *seen[FL__OPTIONS_MAX];
 };
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
-/* The place behind a text in quotes, which begins here; NULL: they are not closed. In double quotes \" and \\
- * stand for the second sign. */
-static const char *skip_quotes(const char *text, const char *end)
-{
-    const char quote = *text;
-    for (const char *at = text + 1; at < end; at++) {
-        if (*at == quote)
-            return at + 1;
-        at += *at == '\\' && quote == '"' && at + 1 < end;
-    }
-    return NULL;
-}
-
-/* Where the line ends for who leaves its comment out. `value`: where its value begins. */
-static const char *find_comment(const char *line, const char *value, const char *end)
-{
-    for (const char *at = line; at < end; at++) {
-        if (at == value && (*at == '"' || *at == '\'') && (at = skip_quotes(at, end)) == NULL)
-            return end;
-        if (at < end && (*at == '#' || *at == ';') && (at == line || is_blank(at[-1])))
-            return at;
-    }
-    return end;
-}
-
-/* To inih a section is no line of its own, but comes with the names in it. */
-static bool refuse_section(struct reader *reader, const char *line, int length)
-{
-    fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: sections such as %.*s are not used here", reader->path,
-                  reader->line, length, line);
-    fl__say_fact("do", "leave the line out");
-    reader->failed = true;
-    return false;
-}
-
-static bool refuse_length(struct reader *reader, int most)
-{
-    fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: longer than %d characters", reader->path, reader->line,
-                  most);
-    fl__say_fact("do", "a list of members may continue on the next line: end this one with a comma, begin "
-                       "that with a space; any other value can be given as an option or in the environment");
-    reader->failed = true;
-    return false;
-}
-
-/* Copies a line as inih is to see it. */
-static bool give_line(struct reader *reader, const char *line, const char *end, char *out, int size)
-{
-    const char *start = line;
-    while (start < end && is_blank(*start))
-        start++;
-    reader->is_indented = start > line;
-    bool goes_on = reader->goes_on && reader->is_indented;
-    const char *value = start + (goes_on ? 0 : strcspn(start, "=:\n") + 1);
-    while (value < end && is_blank(*value))
-        value++;
-    end = find_comment(start, value, end);
-    if (start < end && *start == '[')
-        return refuse_section(reader, start, (int)(end - start));
-    if (end - start > size - 3) /* With a blank before it, a line's end, and a zero. */
-        return refuse_length(reader, size - 3);
-    snprintf(out, (size_t)size, "%s%.*s\n", goes_on ? " " : "", (int)(end - start), start);
-    for (char *at = strchr(out, ';'); at != NULL; at = strchr(at, ';'))
-        *at = HIDDEN;
-    return true;
-}
-
-/* For inih, in place of fgets. */
-static char *read_line(char *out, int size, void *context)
-{
-    struct reader *reader = context;
-    const char *line = reader->next;
-    if (reader->failed || *line == '\0')
-        return NULL;
-    const char *end = line + strcspn(line, "\n");
-    reader->next = end + (*end == '\n');
-    reader->line++;
-    return give_line(reader, line, end, out, size) ? out : NULL;
-}
-
-static void say_no_line(const char *path, unsigned line)
-{
-    fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: this is not a line NAME = VALUE", path, line);
-    fl__say_fact("do", "use that form, such as listen = %s", FL__DEFAULT_ADDRESS);
-}
-
 static bool refuse_name(const struct reader *reader, const char *name)
 {
-    if (strchr(name, ' ') != NULL) { /* To inih, "listen 127.0.0.1:7600" is a name with a value too. */
-        say_no_line(reader->path, reader->line);
-        return false;
-    }
     const char *near = fl__settings_nearest(reader->settings->options, FL__FROM_FILE, name);
-    fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is no setting \"%s\"", reader->path, reader->line,
-                  name);
-    if (reader->is_indented)
+    fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is no setting \"%s\"", reader->path,
+                  reader->line.number, name);
+    if (reader->line.indent.size > 0)
         fl__say_fact("do", "to continue the list of the previous line, end that line with a comma");
     else if (near != NULL)
         fl__say_fact("do", "perhaps you meant %s", near);
@@ -144,15 +38,21 @@ static bool refuse_name(const struct reader *reader, const char *name)
     return false;
 }
 
+/* Whether the text is a list that has promised more. */
+static bool is_open_list(const struct fl__option *option, const char *text)
+{
+    return option->kind == FL__MEMBERS && text[0] != '\0' && text[strlen(text) - 1] == ',';
+}
+
 /* Keeps the text as what the file gave for the option; a list that ended with a comma goes on. NULL: said
  * why. */
 static const char *join(struct reader *reader, const struct fl__option *option, const char *text)
 {
     char **seen = &reader->seen[option - reader->settings->options];
     size_t before = *seen == NULL ? 0 : strlen(*seen), size = before + strlen(text) + 1;
-    if (*seen != NULL && (option->kind != FL__MEMBERS || before == 0 || (*seen)[before - 1] != ',')) {
+    if (*seen != NULL && !is_open_list(option, *seen)) {
         fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: %s is set a second time", reader->path,
-                      reader->line, option->name);
+                      reader->line.number, option->name);
         return NULL;
     }
     char *joined = realloc(*seen, size);
@@ -172,92 +72,102 @@ static bool take_redis(const struct reader *reader, const char *name, const char
         if (strcasecmp(settings->redis[i].name, name) != 0)
             continue;
         fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: redis.%s is set a second time", reader->path,
-                      reader->line, name);
+                      reader->line.number, name);
         return false;
     }
     if (settings->redis_count == FL__REDIS_SETTINGS_MAX) {
         fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: more than %d lines redis.NAME", reader->path,
-                      reader->line, FL__REDIS_SETTINGS_MAX);
+                      reader->line.number, FL__REDIS_SETTINGS_MAX);
         return false;
     }
     struct fl_server_setting copy = {strdup(name), strdup(text)};
     if (copy.name == NULL || copy.value == NULL)
         fl__say_error(FL__CODE_SYSTEM, "out of memory");
-    settings->redis_lines[settings->redis_count] = reader->line;
+    settings->redis_lines[settings->redis_count] = reader->line.number;
     settings->redis[settings->redis_count++] = copy;
     return copy.name != NULL && copy.value != NULL;
 }
 
-/* The value without its quotes, to be freed; NULL: said why. */
-static char *unquote(struct reader *reader, const char *text)
+/* Takes the value of reader->option, or a further part of its list. */
+static bool take_option(struct reader *reader, const char *text)
 {
-    char *value = strdup(text), *out = value;
-    if (value == NULL) {
+    const struct fl__option *option = reader->option;
+    const char *joined = join(reader, option, text);
+    if (joined == NULL)
+        return false;
+    return is_open_list(option, joined) ||
+           fl__settings_put(reader->settings, option, joined, FL__FROM_FILE, reader->line.number);
+}
+
+static bool take_setting(struct reader *reader, const char *name, const char *text)
+{
+    if (strncmp(name, FL__CONFIG_REDIS_PREFIX, strlen(FL__CONFIG_REDIS_PREFIX)) == 0)
+        return take_redis(reader, name + strlen(FL__CONFIG_REDIS_PREFIX), text);
+    reader->option = fl__settings_find(reader->settings, name);
+    if (reader->option == NULL ||
+        !fl__option_allows(reader->settings->options, reader->option, FL__FROM_FILE))
+        return refuse_name(reader, name);
+    return take_option(reader, text);
+}
+
+static bool take_value(struct reader *reader)
+{
+    const struct fl__config_line *line = &reader->line;
+    char *name = strndup(line->name.data, line->name.size), *text = malloc(line->value.size + 1);
+    bool is_taken = false;
+    if (name == NULL || text == NULL) {
         fl__say_error(FL__CODE_SYSTEM, "out of memory");
-        return NULL;
+    } else {
+        fl__config_unquote(line->value, text);
+        is_taken =
+            line->kind == FL__CONFIG_MORE ? take_option(reader, text) : take_setting(reader, name, text);
     }
-    for (char *at = strchr(value, HIDDEN); at != NULL; at = strchr(at, HIDDEN))
-        *at = ';';
-    if (strncmp(value, NO_BREAK_SPACE, strlen(NO_BREAK_SPACE)) == 0) {
-        fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is a no-break space before the value",
-                      reader->path, reader->line);
-        fl__say_fact("do", "type an ordinary space instead: web pages and word processors insert no-break "
-                           "spaces");
-        free(value);
-        return NULL;
-    }
-    const char quote = value[0], *end = value + strlen(value);
-    if (quote != '"' && quote != '\'')
-        return value;
-    if (skip_quotes(value, end) != end) {
+    free(name);
+    free(text);
+    return is_taken;
+}
+
+/* False: the error was printed. */
+static bool take_line(struct reader *reader)
+{
+    const struct fl__config_line *line = &reader->line;
+    switch (line->kind) {
+    case FL__CONFIG_EMPTY:
+        return true;
+    case FL__CONFIG_SETTING:
+    case FL__CONFIG_MORE:
+        return take_value(reader);
+    case FL__CONFIG_SECTION:
+        fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: sections such as %.*s are not used here",
+                      reader->path, line->number, (int)line->content.size, line->content.data);
+        fl__say_fact("do", "leave the line out");
+        break;
+    case FL__CONFIG_NO_NAME:
+        fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: this is not a line NAME = VALUE", reader->path,
+                      line->number);
+        fl__say_fact("do", "use that form, such as listen = %s", FL__DEFAULT_ADDRESS);
+        break;
+    case FL__CONFIG_BAD_QUOTES:
         fl__say_error(FL__CODE_CONFIG_FILE,
                       "%s, line %u: a value that begins with %c must end with the next one", reader->path,
-                      reader->line, quote);
-        fl__say_fact("given", "%s", value);
-        free(value);
-        return NULL;
+                      line->number, line->value.data[0]);
+        fl__say_fact("given", "%.*s", (int)line->value.size, line->value.data);
+        break;
+    case FL__CONFIG_NO_BREAK_SPACE:
+        fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is a no-break space before the value",
+                      reader->path, line->number);
+        fl__say_fact("do", "type an ordinary space instead: web pages and word processors insert no-break "
+                           "spaces");
+        break;
     }
-    for (const char *at = value + 1; at < end - 1; at++) {
-        at += quote == '"' && *at == '\\' && (at[1] == '"' || at[1] == '\\');
-        *out++ = *at;
-    }
-    *out = '\0';
-    return value;
-}
-
-static bool take_value(struct reader *reader, const char *name, const char *text)
-{
-    const struct fl__option *option = fl__settings_find(reader->settings, name);
-    if (strncmp(name, REDIS_PREFIX, strlen(REDIS_PREFIX)) == 0)
-        return take_redis(reader, name + strlen(REDIS_PREFIX), text);
-    if (option == NULL || !fl__option_allows(reader->settings->options, option, FL__FROM_FILE))
-        return refuse_name(reader, name);
-    const char *joined = join(reader, option, text);
-    size_t length = joined == NULL ? 0 : strlen(joined);
-    reader->goes_on = option->kind == FL__MEMBERS && length > 0 && joined[length - 1] == ',';
-    return joined != NULL && (reader->goes_on || fl__settings_put(reader->settings, option, joined,
-                                                                  FL__FROM_FILE, reader->line));
-}
-
-/* For inih: one name with its value. */
-static int take_line(void *context, const char *section, const char *name, const char *text)
-{
-    (void)section;
-    struct reader *reader = context;
-    char *value = reader->failed ? NULL : unquote(reader, text);
-    reader->goes_on = false;
-    reader->failed = value == NULL || !take_value(reader, name, value);
-    free(value);
-    return !reader->failed;
+    return false;
 }
 
 /* A list whose last line promised another one. */
 static bool check_lists_ended(struct reader *reader)
 {
     for (unsigned i = 0; i < FL__OPTIONS_MAX; i++) {
-        size_t length = reader->seen[i] == NULL ? 0 : strlen(reader->seen[i]);
-        if (length > 0 && reader->seen[i][length - 1] == ',' &&
-            reader->settings->options[i].kind == FL__MEMBERS) {
+        if (reader->seen[i] != NULL && is_open_list(&reader->settings->options[i], reader->seen[i])) {
             fl__say_error(FL__CODE_CONFIG_FILE, "%s: the list of %s ends with a comma", reader->path,
                           reader->settings->options[i].name);
             return false;
@@ -268,16 +178,15 @@ static bool check_lists_ended(struct reader *reader)
 
 bool fl__config_read(struct fl__settings *settings, const char *path)
 {
-    char *text = fl__text_file_read(FL__CODE_CONFIG_FILE, "configuration", path, FL__STRAYS_REFUSED);
-    struct reader reader = {.settings = settings, .path = path, .next = text};
+    char *text = fl__text_file_read(FL__CODE_CONFIG_FILE, "configuration", path, FL__TEXT_UTF8);
     if (text == NULL)
         return false;
-    int bad_line = ini_parse_stream(read_line, &reader, take_line, &reader);
-    if (!reader.failed && bad_line != 0) {
-        say_no_line(path, (unsigned)bad_line);
-        reader.failed = true;
-    }
-    bool good = !reader.failed && check_lists_ended(&reader);
+    struct reader reader = {.settings = settings, .path = path};
+    struct fl__config_lines lines = {.rest = fl__bytes_of(text)};
+    bool good = true;
+    while (good && fl__config_next_line(&lines, &reader.line))
+        good = take_line(&reader);
+    good = good && check_lists_ended(&reader);
     for (unsigned i = 0; i < FL__OPTIONS_MAX; i++)
         free(reader.seen[i]);
     free(text);

@@ -18,7 +18,7 @@
 static char *keep_first_line(char *text)
 {
     if (text != NULL)
-        text[strcspn(text, "\r\n")] = '\0';
+        text[strcspn(text, "\n")] = '\0';
     if (text == NULL || text[0] != '\0')
         return text;
     free(text);
@@ -27,7 +27,7 @@ static char *keep_first_line(char *text)
 
 char *fl__read_password(const char *path)
 {
-    char *text = fl__text_file_read(FL__CODE_FILE, "password", path, FL__STRAYS_KEPT);
+    char *text = fl__text_file_read(FL__CODE_FILE, "password", path, FL__TEXT_BYTES);
     if (text == NULL || (text = keep_first_line(text)) != NULL)
         return text;
     fl__say_error(FL__CODE_FILE, "the password file %s has an empty first line", path);
@@ -35,9 +35,9 @@ char *fl__read_password(const char *path)
     return NULL;
 }
 
-char *fl__reread_password(const char *path)
+char *fl__reread_password(const char *path, struct fl__text_fault *fault)
 {
-    return keep_first_line(fl__text_file_reread(path, FL__STRAYS_KEPT));
+    return keep_first_line(fl__text_file_reread(path, FL__TEXT_BYTES, fault));
 }
 
 bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files)
@@ -67,7 +67,7 @@ static bool read_keys(struct fl__asker *asker, const struct fl__settings *settin
 
 static void renew_password(const struct fl__asker *asker)
 {
-    char *password = fl__reread_password(asker->password_file);
+    char *password = fl__reread_password(asker->password_file, NULL);
     if (password != NULL && strlen(password) < RENEWED_SIZE && strcmp(password, asker->password) != 0)
         memcpy(asker->password, password, strlen(password) + 1);
     free(password);

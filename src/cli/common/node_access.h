@@ -7,6 +7,7 @@
 
 struct fl__asker;
 struct fl__settings;
+struct fl__text_fault;
 struct fl_tls_files;
 struct fl_tls_keys;
 
@@ -22,7 +23,8 @@ void fl__asker_release(struct fl__asker *asker);
 int fl__interrupts(void);
 /* A password file's first line; NULL, having said why, if there is none. */
 char *fl__read_password(const char *path);
-char *fl__reread_password(const char *path); /* The same by fl__text_file_reread(), without a message. */
+/* The same by fl__text_file_reread(), without a message. */
+char *fl__reread_password(const char *path, struct fl__text_fault *fault);
 
 /* Loads a certificate, its key and a CA. False: the error was printed. */
 bool fl__read_tls_keys(struct fl_tls_keys **out, const struct fl_tls_files *files);

@@ -22,7 +22,7 @@ static const struct fl_explanation pages[] = {
      "The file cannot be read, or a line in it is not NAME = VALUE. A node does not start with incomplete "
      "settings, so nothing was done.",
      "The path is wrong, a name is misspelt or appears twice, the file has sections, or it is not encoded in "
-     "UTF-8 or UTF-16.",
+     "UTF-8.",
      "Correct the line that the message names. Then test the file: fairlead serve --check --config FILE. The manual "
      "page fairlead.conf(5) describes the file."},
     {FL__CODE_CONTRADICTION, "error", "two settings contradict each other",
@@ -157,9 +157,11 @@ static const struct fl_explanation pages[] = {
      "Wait until the cluster is healthy. Then remove them: fairlead bench --count 1, with the same --keys (and "
      "--incr) as before."},
     {FL__CODE_LINE, "error", "invalid line at the prompt",
-     "The line was not sent.",
-     "A quote is not closed, or there is no space after a closing quote.",
-     "Put a value that contains spaces between \"...\" or '...'. Inside, write a quote as \\\" or \\'."},
+     "The line was not sent. If the message says so, neither were the lines after it.",
+     "A quote is not closed, or there is no space after a closing quote. Or commands from a file or a pipe are not "
+     "in UTF-8, with LF or CRLF at the ends of lines.",
+     "Put a value that contains spaces between \"...\" or '...'. Inside, write a quote as \\\" or \\'. "
+     "Between \"...\", write any byte as \\xNN."},
     {FL__CODE_PROTOCOL, "error", "the other side does not speak the Redis protocol",
      "The reply was not in the Redis protocol, so the outcome of the command is unknown.",
      "The address belongs to another program, or it is a node's peer port or web port.",

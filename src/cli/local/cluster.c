@@ -554,8 +554,9 @@ bool fl__cluster_has_manual_tls(const struct fl__cluster *cluster)
 /* Whether the file at `path` has the CA that `up --tls` has made, possibly among others. */
 static bool has_own_authority(const struct fl__cluster *cluster, const char *path)
 {
-    char *own = fl__text_file_reread(fl__path_join(cluster->directory, "tls/ca.crt").text, FL__STRAYS_KEPT);
-    char *given = fl__text_file_reread(path, FL__STRAYS_KEPT);
+    char *own =
+        fl__text_file_reread(fl__path_join(cluster->directory, "tls/ca.crt").text, FL__TEXT_BYTES, NULL);
+    char *given = fl__text_file_reread(path, FL__TEXT_BYTES, NULL);
     const bool has_it = own != NULL && given != NULL && strstr(given, own) != NULL;
     free(own);
     free(given);

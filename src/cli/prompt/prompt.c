@@ -484,6 +484,8 @@ static int run_lines(struct session *session)
         const char *line = fl__lines_next(lines, prompt);
         over = line == NULL || run_line(session, lines, line, &worst);
     }
+    if (fl__lines_are_refused(lines) && worst < FL__EXIT_USAGE)
+        worst = FL__EXIT_USAGE;
     fl__lines_close(lines);
     await_unheard(session);
     /* Somebody who typed has seen what went wrong. */
@@ -597,9 +599,9 @@ const struct fl__verb fl__verb_cli = {
     .options = cli_options,
     .run = run_cli,
     .notes =
-        "With a COMMAND, it sends this one command. Without, it reads commands line by line. If its node "
-        "stops or loses its leader, it finds another node. Then it repeats reads. It never repeats a write "
-        "whose reply was lost.\n\n"
+        "With a COMMAND, it sends this one command. Without, it reads commands line by line, in UTF-8. If "
+        "its node stops or loses its leader, it finds another node. Then it repeats reads. It never repeats a "
+        "write whose reply was lost.\n\n"
         "Options go before COMMAND. If --node, --host, --port, --dir, --user, --password-file or a TLS option "
         "follows it, the command is refused on a terminal; elsewhere the word is sent as an argument, with a "
         "warning. To send such a word as a value, put -- before COMMAND.\n\n"

@@ -8,7 +8,9 @@
  * ~/.fairlead_history. */
 #include "cli/prompt/prompt_line.h"
 
+#include "cli/common/message.h"
 #include "cli/common/table.h"
+#include "cli/common/text_file.h"
 #include "cli/prompt/prompt_docs.h"
 
 #include <errno.h>
@@ -31,6 +33,8 @@ struct fl__lines {
     struct fl__docs *docs;
     char *buffer; /* Of getline(). */
     size_t room;
+    unsigned count;  /* Of the lines from a pipe or a file. */
+    bool is_refused; /* The last of them. */
     char prompt[FL__PROMPT_ROOM];
 #ifdef FL_HAVE_LIBEDIT
     EditLine *editor;
@@ -275,6 +279,21 @@ void fl__lines_remember(struct fl__lines *lines, const char *line)
 
 /* -------------------------------------------------------------------------------------------------- lines */
 
+/* A pipe or a file has the form of any other text file. NULL: it has not, and the error was printed. */
+static const char *check_line(struct fl__lines *lines, struct fl__bytes line)
+{
+    struct fl__text_fault fault;
+    lines->count++;
+    if (fl__text_check(line, FL__TEXT_UTF8, &fault))
+        return line.data + fl__text_mark_size(line); /* Files that `cat` has joined each bring their mark. */
+    lines->is_refused = true;
+    fault.line = lines->count;
+    fl__say_error(FL__CODE_LINE, "the commands from line %u on were not sent", fault.line);
+    fl__say_text_fault(&fault);
+    fl__say_fact("or", "in a binary value, write such a byte as \\xNN, within double quotes");
+    return NULL;
+}
+
 static const char *plain_line(struct fl__lines *lines, bool *cancelled)
 {
     for (const char *c = lines->prompt; lines->terminal && *c != '\0'; c++) {
@@ -287,7 +306,15 @@ static const char *plain_line(struct fl__lines *lines, bool *cancelled)
     *cancelled = size < 0 && errno == EINTR;
     if (*cancelled)
         clearerr(stdin);
-    return size < 0 ? NULL : lines->buffer;
+    if (size < 0)
+        return NULL;
+    return lines->terminal ? lines->buffer
+                           : check_line(lines, (struct fl__bytes){lines->buffer, (size_t)size});
+}
+
+bool fl__lines_are_refused(const struct fl__lines *lines)
+{
+    return lines->is_refused;
 }
 
 struct fl__lines *fl__lines_open(bool terminal, bool colours, struct fl__docs *docs)

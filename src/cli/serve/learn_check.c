@@ -15,6 +15,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistr.h>
 
 #define QUOTE_MAX 36 /* Characters that are shown on each side of a refused place. */
 
@@ -113,26 +114,24 @@ static void print_place(const char *text, uint32_t line, unsigned long column)
     fputs(column > QUOTE_MAX ? "  ..." : "     ", stderr);
     struct fl__bytes rest = {text, strcspn(text, "\r\n")};
     for (unsigned long at = 1; rest.size > 0 && at <= column + QUOTE_MAX; at++) {
-        const size_t shown = fl__utf8_size(rest); /* A blank stands for a control character. */
-        size_t size = 1;
-        while (size < rest.size && (rest.data[size] & 0xc0) == 0x80)
-            size++;
+        ucs4_t character;
+        const size_t size = (size_t)u8_mbtouc(&character, (const uint8_t *)rest.data, rest.size);
         if (at + QUOTE_MAX > column) {
-            (void)fwrite(shown > 0 ? rest.data : " ", 1, shown > 0 ? shown : 1, stderr);
-            width += at < column ? 1 + (shown > 0 && (unsigned char)*rest.data >= 0xe3) : 0;
+            /* A blank stands for a control character. */
+            const struct fl__bytes shown =
+                fl__utf8_size(rest) > 0 ? (struct fl__bytes){rest.data, size} : fl__bytes_of(" ");
+            unsigned used;
+            (void)fwrite(shown.data, 1, fl__text_fit(shown, UINT_MAX, &used), stderr);
+            width += at < column ? used : 0;
         }
         rest = (struct fl__bytes){rest.data + size, rest.size - size};
     }
     fprintf(stderr, "\n     %*s^\n", (int)width, "");
 }
 
-/* Each letter of three bytes that a name can have takes two columns. */
 static int width_of(const char *name)
 {
-    int width = (int)fl__text_width(name);
-    for (; *name != '\0'; name++)
-        width += (unsigned char)*name >= 0xe0;
-    return width;
+    return (int)fl__text_width(name);
 }
 
 static void print_rows(const struct check *check, const struct fl_logs *logs, FILE *out)
@@ -195,7 +194,7 @@ static bool read_logs(struct check *check)
 {
     const char *path = fl__text_file_or_input(fl__settings_text(check->settings, "check"));
     struct fl_scenario_result refusal;
-    char *text = fl__text_file_read(FL__CODE_FILE, "logs", path, FL__STRAYS_REFUSED);
+    char *text = fl__text_file_read(FL__CODE_FILE, "logs", path, FL__TEXT_UTF8);
     if (text == NULL)
         return false;
     fl__json_decode_in_place(text); /* As web/log_check.js does. Refusals keep their line. */

@@ -43,7 +43,8 @@ static char *read_change(struct fl__password_file *file, const char *path)
     if (found == file->seen)
         return NULL;
     fl__pause(QUIET_US);
-    char *password = fl__reread_password(path);
+    struct fl__text_fault fault = {0};
+    char *password = fl__reread_password(path, &fault);
     struct stat facts = {0};
     (void)stat(path, &facts);
     if (fl__file_fingerprint(path) != found) {
@@ -54,6 +55,9 @@ static char *read_change(struct fl__password_file *file, const char *path)
         file->seen = found;
         file->was_unfinished = facts.st_ino == file->unfinished;
         file->unfinished = (size_t)facts.st_size == strlen(password) ? facts.st_ino : 0;
+    } else if (found != file->unreadable && fault.cause != NULL) {
+        fl__serve_log(file->log, FL_LOG_WARN, "keeps its password: line %u of %s %s; %s", fault.line, path,
+                      fault.cause, fault.remedy);
     } else if (found != file->unreadable) {
         fl__serve_log(file->log, FL_LOG_WARN, "keeps its password: it cannot read one from %s now", path);
     }

@@ -252,7 +252,7 @@ static void take_rows(struct serving *serving)
 /* A later run keeps its password if the file is a pipe or unreadable, as a running node does. */
 static char *read_password(const char *file, const char *last)
 {
-    char *password = last == NULL ? fl__read_password(file) : fl__reread_password(file);
+    char *password = last == NULL ? fl__read_password(file) : fl__reread_password(file, NULL);
     return password == NULL && last != NULL ? strdup(last) : password;
 }
 

@@ -109,7 +109,7 @@ static void tell(void *context, const struct fl_sim_event *event)
 }
 
 /* The nodes' names above their columns. */
-static void begin_columns(struct teller *teller, unsigned count, const char names[][16])
+static void begin_columns(struct teller *teller, unsigned count, const struct fl__bytes *names)
 {
     unsigned width = fl__terminal_width();
     teller->width = width > TIME_WIDTH ? (width - TIME_WIDTH) / count : 0;
@@ -118,8 +118,11 @@ static void begin_columns(struct teller *teller, unsigned count, const char name
     if (teller->json)
         return;
     printf("%s%-*s", fl__colour(teller->colours, FL__BOLD), TIME_WIDTH, "seconds");
-    for (unsigned n = 0; n < count; n++)
-        printf("%-*s", n + 1 < count ? (int)teller->width : 0, names[n]);
+    for (unsigned n = 0; n < count; n++) {
+        unsigned used;
+        const size_t size = fl__text_fit(names[n], teller->width - 2, &used);
+        printf("%.*s%*s", (int)size, names[n].data, n + 1 < count ? (int)(teller->width - used) : 0, "");
+    }
     printf("%s\n", fl__colour(teller->colours, FL__PLAIN));
 }
 
@@ -204,14 +207,18 @@ static int run_sim_replay(const struct fl__command_line *call)
 {
     struct fl_sim_options options;
     struct fl_sim_result result;
-    char names[NODES_MAX][16];
+    char texts[NODES_MAX][16];
+    struct fl__bytes names[NODES_MAX];
     struct teller teller = {.json = fl__settings_flag(&call->settings, "json"),
                             .trace = fl__settings_flag(&call->settings, "trace"),
                             .colours = fl__colours(&call->settings)};
     if (!read_seed(call, &options))
         return FL__EXIT_USAGE;
     read_shrunk(call, &options);
-    begin_columns(&teller, fl_sim_names(&options, names), (const char(*)[16])names);
+    const unsigned count = fl_sim_names(&options, texts);
+    for (unsigned n = 0; n < count; n++)
+        names[n] = fl__bytes_of(texts[n]);
+    begin_columns(&teller, count, names);
     options.tell = tell;
     options.tell_context = &teller;
     fl_sim_run(&options, &result);
@@ -251,7 +258,7 @@ static int sum_up_play(int error, const struct fl_sim_play_result *result, bool 
 }
 
 /* How many nodes the `nodes` and `learners` lines name, and how they call them. */
-static unsigned find_names(const char *script, char names[][16])
+static unsigned find_names(const char *script, struct fl__bytes *names)
 {
     unsigned count = 0;
     for (const char *line = script; *line; line += strcspn(line, "\n"), line += *line == '\n') {
@@ -262,10 +269,7 @@ static unsigned find_names(const char *script, char names[][16])
             size_t length = strcspn(word, " \n#");
             if (length == 0)
                 break;
-            size_t shown = length < 16 ? length : 15;
-            while (shown > 0 && (word[shown] & 0xc0) == 0x80)
-                shown--; /* No character is cut in two. */
-            snprintf(names[count++], 16, "%.*s", (int)shown, word);
+            names[count++] = (struct fl__bytes){word, length};
             word += length;
         }
     }
@@ -274,7 +278,7 @@ static unsigned find_names(const char *script, char names[][16])
 
 static int run_sim_run(const struct fl__command_line *call)
 {
-    char names[NODES_MAX][16];
+    struct fl__bytes names[NODES_MAX];
     struct fl_sim_options options;
     struct fl_sim_play_result result;
     bool is_quiet = fl__settings_flag(&call->settings, "quiet");
@@ -282,13 +286,13 @@ static int run_sim_run(const struct fl__command_line *call)
                             .trace = fl__settings_flag(&call->settings, "trace"),
                             .colours = fl__colours(&call->settings)};
     const char *path = fl__text_file_or_input(call->arguments[0]);
-    char *script = fl__text_file_read(FL__CODE_FILE, "scenario", path, FL__STRAYS_MARKED);
+    char *script = fl__text_file_read(FL__CODE_FILE, "scenario", path, FL__TEXT_UTF8);
     if (!script)
         return FL__EXIT_REFUSED;
     fl_sim_options_init(&options);
     unsigned count = find_names(script, names);
     if (!is_quiet && count > 0) {
-        begin_columns(&teller, count, (const char(*)[16])names);
+        begin_columns(&teller, count, names);
         options.tell = tell;
         options.tell_context = &teller;
     }

@@ -11,6 +11,9 @@
  * write to, as under the systemd unit. They are overwritten. First they grow, by empty lines, so that a full
  * disk is noticed before anything is lost; then one write changes all of it. Power that fails at that very
  * moment may leave parts of both. */
+#include "base/config_line.h"
+#include "base/text_form.h"
+#include "base/utf8.h"
 #include "server/config/setting.h"
 #include "server/connection/client.h"
 #include "server/connection/pending.h"
@@ -21,9 +24,6 @@
 #include <string.h>
 
 #define FILE_SIZE_MAX (256u << 10)
-#define LINE_SIZE_MAX 190 /* Less than what inih reads as one line; comments do not count. */
-#define PREFIX "redis."
-#define LIST "bootstrap" /* The one setting that goes on in further lines. */
 
 enum step {
     OPEN_OLD,
@@ -69,98 +69,18 @@ struct fl__rewrite {
     size_t old_size;
     struct fl__reply text; /* The new file, and behind it as many ends of lines as it is longer or shorter. */
     size_t size;           /* Without those. */
-    bool is_no_text;
+    struct fl__text_fault old_fault; /* If it has a cause, `serve` could not read the old file. */
+    const char *unprintable;         /* The name of a setting whose value a text file cannot hold. */
     char *new_path, *directory;
 };
 
-/* ------------------------------------------------------------------------------------------------- a line */
-
-/* A line without its end, and its parts, as `serve` reads them. What is not there is empty. */
-struct line {
-    struct fl__bytes all, indent, name, value, comment, end;
-};
-
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
-static struct fl__bytes trim(const char *start, const char *end)
-{
-    while (start < end && is_blank(*start))
-        start++;
-    while (end > start && is_blank(end[-1]))
-        end--;
-    return (struct fl__bytes){start, (size_t)(end - start)};
-}
-
-/* The place behind a quoted text that begins here; the end if it is not closed. */
-static const char *skip_quotes(const char *text, const char *end)
-{
-    const char *at = text + 1;
-    while (at < end && *at != *text)
-        at += *at == '\\' && *text == '"' && at + 1 < end ? 2 : 1;
-    return at < end ? at + 1 : end;
-}
-
-/* Where the comment begins, with the blanks before it; the end if there is none. */
-static const char *find_comment(const char *start, const char *value, const char *end)
-{
-    const char *at = start;
-    while (at < end) {
-        if (at == value && (*at == '"' || *at == '\''))
-            at = skip_quotes(at, end);
-        if (at < end && (*at == '#' || *at == ';') && (at == start || is_blank(at[-1])))
-            break;
-        at += at < end;
-    }
-    while (at < end && at > start && is_blank(at[-1]))
-        at--;
-    return at;
-}
-
-/* `text` has its end. `goes_on`: a list may. */
-static struct line split_line(struct fl__bytes text, bool goes_on)
-{
-    const char *end = text.data + text.size, *start = text.data;
-    while (end > start && (end[-1] == '\n' || end[-1] == '\r'))
-        end--;
-    while (start < end && is_blank(*start))
-        start++;
-    struct line line = {.all = {text.data, (size_t)(end - text.data)},
-                        .indent = {text.data, (size_t)(start - text.data)},
-                        .end = {end, text.size - (size_t)(end - text.data)}};
-    const char *sign = start;
-    while (sign < end && *sign != '=' && *sign != ':')
-        sign++;
-    bool is_more = goes_on && line.indent.size > 0;
-    const char *value = is_more ? start : trim(sign + (sign < end), end).data;
-    const char *comment = find_comment(start, value, end);
-    line.comment = (struct fl__bytes){comment, (size_t)(end - comment)};
-    if (!is_more && sign < comment)
-        line.name = trim(start, sign);
-    if (value < comment && (is_more || line.name.size > 0))
-        line.value = trim(value, comment);
-    return line;
-}
-
-/* Whether the list that this line begins, or carries on, goes on in the next one. */
-static bool is_going_on(const struct line *line, bool went_on)
-{
-    size_t size = line->value.size;
-    if (line->name.size == 0 && size == 0)
-        return went_on; /* Nothing but a comment. */
-    if (line->name.size > 0 && !fl__bytes_is(line->name, LIST))
-        return false;
-    size -= size > 0 && (line->value.data[size - 1] == '"' || line->value.data[size - 1] == '\'');
-    return size > 0 && line->value.data[size - 1] == ',';
-}
+/* ------------------------------------------------------------------------------------------- the new text */
 
 /* The setting that a line sets; fl__setting_count() if it is none that CONFIG knows. */
 static uint32_t setting_of(struct fl__bytes name)
 {
-    const size_t prefix = sizeof PREFIX - 1;
-    bool has_prefix = name.size > prefix && memcmp(name.data, PREFIX, prefix) == 0;
+    const size_t prefix = sizeof FL__CONFIG_REDIS_PREFIX - 1;
+    bool has_prefix = name.size > prefix && memcmp(name.data, FL__CONFIG_REDIS_PREFIX, prefix) == 0;
     if (has_prefix)
         name = (struct fl__bytes){name.data + prefix, name.size - prefix};
     uint32_t setting = fl__setting_find(name);
@@ -168,105 +88,82 @@ static uint32_t setting_of(struct fl__bytes name)
     return is_it ? setting : fl__setting_count();
 }
 
-/* ------------------------------------------------------------------------------------------- the new text */
-
 static void put_text(struct fl__reply *out, const char *text)
 {
     fl__reply_raw(out, fl__bytes_of(text));
 }
 
-/* The quote in which a value is written: as before, or if it would be read otherwise; 0: none. */
-static char quote_of(const char *value, char before)
+static bool is_printable(struct fl__bytes text)
 {
-    bool is_needed = before != 0 || (value[0] != '\0' && strchr("\"'#;", value[0]) != NULL);
-    for (const char *at = value; *at != '\0' && !is_needed; at++)
-        is_needed = is_blank(at[0]) && (at[1] == '#' || at[1] == ';');
-    if (!is_needed)
-        return 0;
-    if (before == 0)
-        before = strchr(value, '"') != NULL ? '\'' : '"';
-    return before == '\'' && strchr(value, '\'') != NULL ? '"' : before;
+    for (size_t size; (size = fl__utf8_size(text)) > 0;)
+        text = (struct fl__bytes){text.data + size, text.size - size};
+    return text.size == 0;
 }
 
-/* Writes "NAME = VALUE"; false: that is too long for the file's reader. */
-static bool put_setting(const struct fl_server *server, uint32_t setting, char quote, struct fl__reply *out)
+/* The name of a changed setting whose value could prevent the next start, or NULL. */
+static const char *find_unprintable(const struct fl_server *server)
 {
     char value[FL__SETTING_SIZE];
-    size_t before = out->size;
+    for (uint32_t setting = 0; setting < fl__setting_count(); setting++)
+        if (server->config->is_set[setting] && !is_printable(fl__setting_get(server, setting, value)))
+            return fl__setting_name(setting);
+    return NULL;
+}
+
+/* Writes "NAME = VALUE", in place of the value `before`. */
+static void put_setting(const struct fl_server *server, uint32_t setting, struct fl__bytes before,
+                        struct fl__reply *out)
+{
+    char value[FL__SETTING_SIZE], quoted[FL__CONFIG_QUOTED_SIZE(FL__SETTING_SIZE)];
     fl__setting_get(server, setting, value);
-    quote = quote_of(value, quote);
+    fl__config_quote(value, before, quoted);
     if (!fl__setting_is_option(setting))
-        put_text(out, PREFIX);
+        put_text(out, FL__CONFIG_REDIS_PREFIX);
     put_text(out, fl__setting_name(setting));
     put_text(out, " = ");
-    fl__reply_raw(out, (struct fl__bytes){&quote, quote != 0});
-    for (const char *at = value; *at != '\0'; at++) {
-        if (quote == '"' && (*at == '"' || *at == '\\'))
-            put_text(out, "\\");
-        fl__reply_raw(out, (struct fl__bytes){at, 1});
-    }
-    fl__reply_raw(out, (struct fl__bytes){&quote, quote != 0});
-    return out->size - before <= LINE_SIZE_MAX;
+    put_text(out, quoted);
 }
 
 /* A second line for the same setting, by another of its names, goes away: `serve` takes one. */
-static bool put_line(const struct fl_server *server, const struct line *line, bool *written,
+static void put_line(const struct fl_server *server, const struct fl__config_line *line, bool *written,
                      struct fl__reply *out)
 {
-    uint32_t setting = setting_of(line->name);
-    const char first = line->value.size > 0 ? line->value.data[0] : '\0';
-    bool is_changed = setting < fl__setting_count() && server->config->is_set[setting], fits = true;
+    const uint32_t setting = setting_of(line->name);
+    const bool is_changed = setting < fl__setting_count() && server->config->is_set[setting];
     if (is_changed && written[setting])
-        return true;
+        return;
+    fl__reply_raw(out, line->indent);
     if (is_changed) {
-        fl__reply_raw(out, line->indent);
-        fits = put_setting(server, setting, first == '"' || first == '\'' ? first : '\0', out);
-        fl__reply_raw(out, line->comment);
+        put_setting(server, setting, line->value, out);
         written[setting] = true;
     } else {
-        fl__reply_raw(out, line->all);
+        fl__reply_raw(out, line->content);
     }
+    fl__reply_raw(out, line->comment);
     fl__reply_raw(out, line->end);
-    return fits;
 }
 
-/* The first line with its end, which is "\r" only in files that have no other. */
-static struct fl__bytes first_line(struct fl__bytes text, char last)
+static void write_text(const struct fl_server *server, struct fl__bytes old, struct fl__reply *out)
 {
-    const char *end = memchr(text.data, last, text.size);
-    return (struct fl__bytes){text.data, end != NULL ? (size_t)(end - text.data) + 1 : text.size};
-}
-
-/* False: a line is too long. */
-static bool write_text(const struct fl_server *server, struct fl__bytes old, struct fl__reply *out)
-{
-    bool written[FL__SETTINGS_MAX] = {false}, goes_on = false, fits = true;
-    bool is_old = memchr(old.data, '\n', old.size) == NULL && memchr(old.data, '\r', old.size) != NULL;
-    const char last = is_old ? '\r' : '\n';
-    struct fl__bytes end = {&last, 1};
-    if (old.size >= 3 && memcmp(old.data, "\xef\xbb\xbf", 3) == 0) { /* A byte-order mark. */
-        fl__reply_raw(out, (struct fl__bytes){old.data, 3});
-        old = (struct fl__bytes){old.data + 3, old.size - 3};
-    }
-    while (old.size > 0) {
-        struct fl__bytes text = first_line(old, last);
-        struct line line = split_line(text, goes_on);
-        goes_on = is_going_on(&line, goes_on);
+    bool written[FL__SETTINGS_MAX] = {false};
+    const size_t mark_size = fl__text_mark_size(old);
+    struct fl__config_lines lines = {.rest = {old.data + mark_size, old.size - mark_size}};
+    struct fl__bytes end = fl__bytes_of("\n"); /* New lines end as the last one did. */
+    fl__reply_raw(out, (struct fl__bytes){old.data, mark_size});
+    for (struct fl__config_line line; fl__config_next_line(&lines, &line);) {
         if (line.end.size == 0)
             line.end = end;
         end = line.end;
-        fits &= put_line(server, &line, written, out);
-        old = (struct fl__bytes){old.data + text.size, old.size - text.size};
+        put_line(server, &line, written, out);
     }
     uint32_t listed[FL__SETTINGS_MAX];
     fl__setting_order(listed);
     for (uint32_t k = 0; k < fl__setting_count(); k++) {
         if (written[listed[k]] || !server->config->is_set[listed[k]])
             continue;
-        fits &= put_setting(server, listed[k], '\0', out);
+        put_setting(server, listed[k], fl__bytes_of(""), out);
         fl__reply_raw(out, end);
     }
-    return fits;
 }
 
 /* -------------------------------------------------------------------------------------------------- steps */
@@ -357,12 +254,14 @@ static bool is_forbidden(int result)
 static void explain(const struct fl__rewrite *rewrite, char *out, size_t size)
 {
     const char *text = fl_error_text(rewrite->result);
-    if (rewrite->is_no_text)
-        snprintf(out, size, "it is in UTF-16, or not text; save it as UTF-8");
-    else if (rewrite->result == FL_ETOOBIG && rewrite->old_size == FILE_SIZE_MAX)
-        snprintf(out, size, "it is too long; shorten it");
+    const struct fl__text_fault *fault = &rewrite->old_fault;
+    if (fault->cause != NULL)
+        snprintf(out, size, "line %u %s; %s", fault->line, fault->cause, fault->remedy);
+    else if (rewrite->unprintable != NULL)
+        snprintf(out, size, "the value of %s is not printable UTF-8; change it with CONFIG SET",
+                 rewrite->unprintable);
     else if (rewrite->result == FL_ETOOBIG)
-        snprintf(out, size, "one of its lines would be too long; shorten that setting");
+        snprintf(out, size, "it is too long; shorten it");
     else if (is_forbidden(rewrite->result))
         snprintf(out, size, "%s; make it writable for the user of this node, or change it by hand", text);
     else
@@ -394,17 +293,17 @@ static void finish(struct fl__rewrite *rewrite)
 static int prepare_text(struct fl__rewrite *rewrite, size_t size)
 {
     struct fl__reply *text = &rewrite->text;
-    const char *old = rewrite->old;
+    const struct fl__bytes old = {rewrite->old, size};
     rewrite->old_size = size;
-    rewrite->is_no_text = memchr(old, '\0', size) != NULL;
-    if (rewrite->is_no_text)
-        return FL_EINVAL;
-    if (size == FILE_SIZE_MAX || !write_text(rewrite->server, (struct fl__bytes){old, size}, text))
+    if (size == FILE_SIZE_MAX)
         return FL_ETOOBIG;
+    rewrite->unprintable = find_unprintable(rewrite->server);
+    if (!fl__text_check_form(old, &rewrite->old_fault) || rewrite->unprintable != NULL)
+        return FL_EINVAL;
+    write_text(rewrite->server, old, text);
     rewrite->size = text->size;
-    const char end = text->size > 0 ? text->data[text->size - 1] : '\n';
     for (size_t pad = text->size > size ? text->size - size : size - text->size; pad > 0; pad--)
-        fl__reply_raw(text, (struct fl__bytes){&end, 1});
+        put_text(text, "\n");
     return text->failed ? FL_ENOMEM : FL_OK;
 }
 

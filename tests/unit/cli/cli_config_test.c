@@ -1,4 +1,5 @@
 /* The configuration file, and other text files, as people write and save them. */
+#include "base/config_line.h"
 #include "cli/common/node_access.h"
 #include "cli/common/settings.h"
 #include "support/command_line.h"
@@ -68,37 +69,20 @@ static void test_a_line_that_is_indented_is_a_line_like_any_other(void **state)
            "n1=a:1,n2=b:2", "dir", "/d");
 }
 
-/* As Notepad, Excel and old editors save them. */
-static void test_the_file_may_be_saved_in_any_unicode_and_with_any_ends_of_lines(void **state)
+static void test_each_list_of_members_may_continue_and_no_other_value(void **state)
 {
     (void)state;
-    EXPECT("\xef\xbb\xbfname = n1\r\ndir = /d\r\n", "name", "n1", "dir", "/d");
-    EXPECT("# old\rname = n1\rdir = /d\r", "name", "n1", "dir", "/d");
-    EXPECT("name = n1\r\r\ndir = /d", "name", "n1", "dir", "/d");
-    EXPECT("\xff\xfe"
-           "d\0i\0r\0=\0/\0\xe9\0\r\0\n\0n\0a\0m\0e\0=\0n\0",
-           "dir", "/\xc3\xa9", "name", "n");
-    EXPECT("\xfe\xff\0d\0i\0r\0=\0/\0\xe9\0\r\0\n", "dir", "/\xc3\xa9");
-    EXPECT("d\0i\0r\0=\0/\0\xe9\0", "dir", "/\xc3\xa9");
-    EXPECT("\0d\0i\0r\0=\0/\0\xe9", "dir", "/\xc3\xa9");
-    EXPECT("# caf\xe9\nname = n1 ; caf\xe9\n", "name", "n1");
+    for (const struct fl__option *option = fl__options_serve; option->name != NULL; option++)
+        assert_int_equal(fl__config_is_list(fl__bytes_of(option->name)), option->kind == FL__MEMBERS);
+    EXPECT("members = n1=a:1,\n  dir=b:2\n", "members", "n1=a:1,dir=b:2");
+    EXPECT("dir = /a,\n  name: n1\n", "dir", "/a,", "name", "n1");
 }
 
-static void test_characters_of_each_length_are_decoded(void **state)
+/* As Notepad saves it. */
+static void test_the_file_may_have_a_byte_order_mark_and_crlf(void **state)
 {
     (void)state;
-    /* U+007E, U+0080, U+07FF, U+0800, U+D7FF, U+E000, U+10000 and U+10FFFF. */
-#define EDGES "~\xc2\x80\xdf\xbf\xe0\xa0\x80\xed\x9f\xbf\xee\x80\x80\xf0\x90\x80\x80\xf4\x8f\xbf\xbf"
-    EXPECT("dir=" EDGES, "dir", EDGES);
-    EXPECT("d\0i\0r\0=\0~\0\x80\0\xff\x07\0\x08\xff\xd7\0\xe0\0\xd8\0\xdc\xff\xdb\xff\xdf", "dir", EDGES);
-    EXPECT("\0d\0i\0r\0=\0~\0\x80\x07\xff\x08\0\xd7\xff\xe0\0\xd8\0\xdc\0\xdb\xff\xdf\xff", "dir", EDGES);
-}
-
-static void test_half_a_utf16_character_in_a_comment_hides_no_later_line(void **state)
-{
-    (void)state;
-    EXPECT("#\0\x3d\xd8\n\0d\0i\0r\0=\0/\0", "dir", "/");
-    EXPECT("\0#\xde\x01\0\n\0d\0i\0r\0=\0/", "dir", "/");
+    EXPECT("\xef\xbb\xbfname = n1\r\ndir = '/数据'\r\n", "name", "n1", "dir", "/数据");
 }
 
 static void test_a_file_that_is_no_text_is_refused_by_what_it_is(void **state)
@@ -109,19 +93,14 @@ static void test_a_file_that_is_no_text_is_refused_by_what_it_is(void **state)
         size_t size;
         const char *heard;
     } cases[] = {
-        {"name = n1\ndir = /caf\xe9\n", 23, "line 2 is not in UTF-8: it seems to use an older encoding"},
-        {"dir = \"/a # caf\xe9\"\n", 19, "line 1 is not in UTF-8"},
-        {"name = n1\0\n", 11, "zero bytes"},
-        {"\xff\xfe\0\xd8x\0", 6, "line 1 is not in UTF-16LE"},
-        {"x\0\0\xdc", 4, "line 1 is not in UTF-16LE"},      /* A low surrogate alone. */
-        {"\0x\xd8\0\xdc", 5, "line 1 is not in UTF-16BE"},  /* The file ends within a pair. */
-        {"\0x\0", 3, "line 1 is not in UTF-16BE"},          /* The file ends within a unit. */
-        {"x\x80", 2, "line 1 is not in UTF-8"},             /* No first byte. */
-        {"x\xe2\x82", 3, "line 1 is not in UTF-8"},         /* No last byte. */
-        {"x\xc0\xaf", 3, "line 1 is not in UTF-8"},         /* A slash in two bytes. */
-        {"x\xed\xa0\x80", 4, "line 1 is not in UTF-8"},     /* A surrogate. */
-        {"x\xf4\x90\x80\x80", 5, "line 1 is not in UTF-8"}, /* Beyond the last character. */
-        {"x\xff", 2, "line 1 is not in UTF-8"},
+        {"name = n1\ndir = /caf\xe9\n", 22, "line 2 is not in UTF-8"},
+        {"# \xca\xfd\xbe\xdd\n", 7, "line 1 is not in UTF-8"}, /* GBK, in a comment. */
+        {"x\xe2\x82", 3, "line 1 is not in UTF-8"},
+        {"name = n1\n\0", 11, "line 2 is in UTF-16, or is not text"},
+        {"\xff\xfex\0", 4, "line 1 is in UTF-16"},
+        {"\0x\0\n", 4, "line 1 is in UTF-16"},
+        {"\r\n# old\rname = n1\n", 18, "line 2 ends in a carriage return"},
+        {"name = n1\r", 10, "line 1 ends in a carriage return"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct fl__command_line call;
@@ -130,6 +109,7 @@ static void test_a_file_that_is_no_text_is_refused_by_what_it_is(void **state)
         write_bytes(path, cases[i].text, cases[i].size);
         assert_false(SERVE(&call, &ear, "--config", path));
         assert_says(ear.heard, cases[i].heard);
+        assert_says(ear.heard, "do     save it ");
         assert_says(ear.heard, path);
         unlink(path);
         fl__settings_release(&call.settings);
@@ -151,7 +131,7 @@ static void test_a_file_that_cannot_be_read_is_told_in_the_systems_words(void **
 }
 
 /* Of a password no byte means anything but itself. */
-static void test_a_password_is_the_first_line_whatever_its_file_was_saved_as(void **state)
+static void test_a_password_is_the_bytes_of_the_first_line(void **state)
 {
     (void)state;
     static const struct {
@@ -160,7 +140,6 @@ static void test_a_password_is_the_first_line_whatever_its_file_was_saved_as(voi
         const char *password;
     } cases[] = {{"secret\r\nmore\n", 13, "secret"},
                  {"\xef\xbb\xbfs\xc3\xa9\r\n", 8, "s\xc3\xa9"},
-                 {"\xff\xfes\0\xe9\0\n\0", 8, "s\xc3\xa9"},
                  {"s\xe9# x", 5, "s\xe9# x"}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char path[64];
@@ -168,6 +147,23 @@ static void test_a_password_is_the_first_line_whatever_its_file_was_saved_as(voi
         char *password = fl__read_password(path);
         assert_string_equal(password, cases[i].password);
         free(password);
+        unlink(path);
+    }
+}
+
+static void test_a_password_file_in_utf_16_is_refused(void **state)
+{
+    (void)state;
+    /* The last two have Chinese characters, and no zero byte. */
+    static const char files[][5] = {"\xff\xfes\0", "s\0\n\0", "\xff\xfe\xc6\x5b", "\xfe\xff\x5b\xc6"};
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        struct ear ear;
+        char path[64];
+        write_bytes(path, files[i], 4);
+        begin_listening(&ear);
+        assert_null(fl__read_password(path));
+        assert_says(stop_listening(&ear), "is in UTF-16, or is not text\n  do     save it as UTF-8");
+        assert_null(fl__reread_password(path, NULL));
         unlink(path);
     }
 }
@@ -198,6 +194,8 @@ static void test_a_mistake_in_the_file_is_named_with_its_line(void **state)
         {"[server]\nname = n1\n", "line 1", "[server]"},
         {"name = n1\n  [empty]\n", "line 2", "[empty]"},
         {"\n\nno equals sign\n", "line 3", "NAME = VALUE"},
+        {"listen 127.0.0.1:7600\n", "line 1", "NAME = VALUE"},
+        {"dir # = /data\n", "line 1", "NAME = VALUE"},
         {"check = yes\n", "line 1", "check"},
         {"config = x\n", "line 1", "config"},
         {"bootstrap = a=b:1,\n", "", "comma"},
@@ -218,21 +216,12 @@ static void test_a_mistake_in_the_file_is_named_with_its_line(void **state)
     }
 }
 
-static void test_a_line_that_is_too_long_is_refused_not_cut(void **state)
+static void test_a_line_may_have_any_length(void **state)
 {
     (void)state;
-    struct fl__command_line call;
-    struct ear ear;
-    char text[600];
-    memset(text, 'x', sizeof text - 1);
-    memcpy(text, "dir = ", 6);
-    text[sizeof text - 1] = '\0';
-    assert_false(read_config(&call, text, &ear));
-    assert_says(ear.heard, "line 1");
-    fl__settings_release(&call.settings);
-    begin_listening(&ear);
-    assert_false(fl__config_read(&call.settings, "/nonexistent/fairlead.conf"));
-    assert_says(stop_listening(&ear), "/nonexistent/fairlead.conf");
+    char text[2000] = "dir = ";
+    memset(text + 6, 'x', sizeof text - 7);
+    EXPECT(text, "dir", text + 6);
 }
 
 int main(void)
@@ -241,15 +230,15 @@ int main(void)
         cmocka_unit_test(test_the_file_has_comments_blanks_and_lists_over_several_lines),
         cmocka_unit_test(test_a_comment_may_follow_a_value_and_quotes_are_no_part_of_one),
         cmocka_unit_test(test_a_line_that_is_indented_is_a_line_like_any_other),
-        cmocka_unit_test(test_the_file_may_be_saved_in_any_unicode_and_with_any_ends_of_lines),
-        cmocka_unit_test(test_characters_of_each_length_are_decoded),
-        cmocka_unit_test(test_half_a_utf16_character_in_a_comment_hides_no_later_line),
+        cmocka_unit_test(test_each_list_of_members_may_continue_and_no_other_value),
+        cmocka_unit_test(test_the_file_may_have_a_byte_order_mark_and_crlf),
         cmocka_unit_test(test_a_file_that_is_no_text_is_refused_by_what_it_is),
         cmocka_unit_test(test_a_file_that_cannot_be_read_is_told_in_the_systems_words),
-        cmocka_unit_test(test_a_password_is_the_first_line_whatever_its_file_was_saved_as),
+        cmocka_unit_test(test_a_password_is_the_bytes_of_the_first_line),
+        cmocka_unit_test(test_a_password_file_in_utf_16_is_refused),
         cmocka_unit_test(test_lines_in_redis_words_are_for_the_server_to_check),
         cmocka_unit_test(test_a_mistake_in_the_file_is_named_with_its_line),
-        cmocka_unit_test(test_a_line_that_is_too_long_is_refused_not_cut),
+        cmocka_unit_test(test_a_line_may_have_any_length),
     };
     forget_environment();
     return cmocka_run_group_tests(tests, NULL, NULL);

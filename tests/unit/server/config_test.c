@@ -1,4 +1,6 @@
 /* config_test.c - CONFIG: what a setting does, which are refused, and the file that REWRITE writes. */
+#include "base/config_line.h"
+#include "base/random.h"
 #include "keyspace/entry/levels.h"
 #include "server/config/setting.h"
 #include "server/state/server.h"
@@ -469,7 +471,10 @@ static void test_rewrite_keeps_comments_quotes_blanks_and_ends_of_lines(void **s
     expect_rewritten("\xef\xbb\xbfreads = linear # what\r\n  redis.hz = \"1\"  ; x\r\n",
                      "reads stale hz 20 timeout 5",
                      "\xef\xbb\xbfreads = stale # what\r\n  redis.hz = \"20\"  ; x\r\nredis.timeout = 5\r\n");
-    expect_rewritten("# old\rreads='linear'", "reads stale hz 20", "# old\rreads = 'stale'\rredis.hz = 20\r");
+    expect_rewritten("# a\r\nreads='linear'", "reads stale hz 20",
+                     "# a\r\nreads = 'stale'\r\nredis.hz = 20\r\n");
+    expect_rewritten("members = n1=h:1,\n  reads=h:2\n", "reads stale",
+                     "members = n1=h:1,\n  reads=h:2\nreads = stale\n");
     expect_rewritten("bootstrap = 'n1=h:1,' # one\n\n  # reads=h:3\n\treads=h:2\n\treads=linear\n",
                      "reads stale",
                      "bootstrap = 'n1=h:1,' # one\n\n  # reads=h:3\n\treads=h:2\n\treads = stale\n");
@@ -506,8 +511,77 @@ static void test_a_file_in_utf_16_is_left_alone(void **state)
     memcpy(disk.content[0], "\xff\xfen\0", 5);
     disk.size = 4;
     expect(client, "CONFIG SET hz 20", OK);
-    expect_part(client, "CONFIG REWRITE", "it is in UTF-16, or not text; save it as UTF-8");
+    expect_part(client, "CONFIG REWRITE", "line 1 is in UTF-16, or is not text; save it as UTF-8");
     assert_memory_equal(disk.content[0], "\xff\xfen\0", 5);
+    world_destroy(world);
+}
+
+static void test_a_value_that_would_prevent_the_next_start_is_not_written(void **state)
+{
+    (void)state;
+    struct world *world = world_with_file("name = n1\n");
+    struct fl_io_stream *client = client_connect(world);
+    expect(client, "CONFIG SET proc-title-template caf\xe9", OK);
+    expect_part(client, "CONFIG REWRITE", "the value of proc-title-template is not printable UTF-8");
+    assert_string_equal(disk.content[0], "name = n1\n");
+    world_destroy(world);
+}
+
+#define TITLE "redis.proc-title-template"
+#define PICK(random, texts) (texts)[fl__random_below(random, sizeof(texts) / sizeof(texts)[0])]
+
+/* Reads a file as `serve` does: the value of TITLE, and all other values. */
+static void read_back(const char *file, char title[256], char others[1024])
+{
+    struct fl__config_lines lines = {.rest = fl__bytes_of(file)};
+    title[0] = others[0] = '\0';
+    for (struct fl__config_line line; fl__config_next_line(&lines, &line);) {
+        assert_true(line.kind <= FL__CONFIG_MORE);
+        if (fl__bytes_is(line.name, TITLE))
+            fl__config_unquote(line.value, title);
+        else
+            others +=
+                snprintf(others, line.content.size + 1, "%.*s", (int)line.content.size, line.content.data);
+    }
+}
+
+static void test_what_rewrite_writes_reads_back_the_same(void **state)
+{
+    (void)state;
+    static const char *const lines[] = {"",
+                                        "# \"",
+                                        "dir = '/a ; b' # c",
+                                        "  name: n1",
+                                        "members = a=h:1,\n\n b=h:2",
+                                        TITLE "=x",
+                                        TITLE " = ; '",
+                                        "\t" TITLE " : 'x' #\"",
+                                        TITLE " = \"\\\"\" "};
+    static const char *const ends[] = {"\n", "\r\n"};
+    static const char *const pieces[] = {"a",  "a b", " #", "#", "a;", "\"",       "'",
+                                         "\\", "=",   ":",  ",", "[",  "\xc2\xa0", "中"};
+    struct world *world = world_with_file("");
+    struct fl_io_stream *client = client_connect(world);
+    for (uint64_t seed = 0; seed < 2000; seed++) {
+        uint64_t random = fl__random_begin(seed);
+        char value[64], request[256], title[256], before[1024], after[1024];
+        char *file_end = stpcpy(disk.content[0], ""), *value_end = stpcpy(value, "");
+        for (uint64_t k = fl__random_below(&random, 6); k > 0; k--)
+            file_end = stpcpy(stpcpy(file_end, PICK(&random, lines)), PICK(&random, ends));
+        for (uint64_t k = fl__random_below(&random, 8); k > 0; k--)
+            value_end = stpcpy(value_end, PICK(&random, pieces));
+        const char *wanted = value + (value[0] == ' '); /* CONFIG SET refuses a blank at the start. */
+        read_back(disk.content[0], title, before);
+        snprintf(
+            request, sizeof request,
+            "*4\r\n$6\r\nCONFIG\r\n$3\r\nSET\r\n$19\r\nproc-title-template\r\n$%zu\r\n%s\r\nCONFIG REWRITE\r\n",
+            strlen(wanted), wanted);
+        client_send(client, request);
+        expect_text(client, OK OK);
+        read_back(disk.content[0], title, after);
+        assert_string_equal(title, wanted);
+        assert_string_equal(after, before);
+    }
     world_destroy(world);
 }
 
@@ -630,6 +704,8 @@ int main(void)
         cmocka_unit_test(test_a_value_that_would_be_read_otherwise_is_quoted),
         cmocka_unit_test(test_a_comment_of_any_length_stays_where_it_is),
         cmocka_unit_test(test_a_file_in_utf_16_is_left_alone),
+        cmocka_unit_test(test_a_value_that_would_prevent_the_next_start_is_not_written),
+        cmocka_unit_test(test_what_rewrite_writes_reads_back_the_same),
         cmocka_unit_test(test_a_file_that_cannot_be_replaced_is_overwritten),
         cmocka_unit_test(test_a_file_that_may_not_be_written_to_is_told_with_the_reason),
         cmocka_unit_test(test_a_full_disk_is_noticed_before_a_file_is_overwritten),
