@@ -144,14 +144,9 @@ bool fl__json_flag(const cJSON *object, const char *key)
 uint64_t fl__json_integer(const cJSON *object, const char *key)
 {
     const cJSON *item = fl__json_item(object, key);
-    if (item == NULL || !cJSON_IsRaw(item))
+    if (item == NULL || !cJSON_IsRaw(item) || item->valuestring[strspn(item->valuestring, DIGITS)] != '\0')
         return 0;
-    if (item->valuestring[strspn(item->valuestring, DIGITS)] == '\0')
-        return strtoull(item->valuestring, NULL, 10);
-    /* Nodes before 0.5.0 write some large integers with an exponent. */
-    if (item->valuedouble >= (double)UINT64_MAX)
-        return UINT64_MAX;
-    return item->valuedouble > 0 ? (uint64_t)item->valuedouble : 0;
+    return strtoull(item->valuestring, NULL, 10);
 }
 
 const char *fl__json_string(const cJSON *object, const char *key)

@@ -32,7 +32,7 @@ void fl__json_decode_in_place(char *text);
 cJSON *fl__json_item(const cJSON *object, const char *key);
 bool fl__json_has_number(const cJSON *object, const char *key);
 bool fl__json_flag(const cJSON *object, const char *key);
-/* A negative number reads as 0, and one that is too large as UINT64_MAX. A fraction is rounded down. */
+/* A number with a sign, a fraction or an exponent reads as 0, and one that is too large as UINT64_MAX. */
 uint64_t fl__json_integer(const cJSON *object, const char *key);
 const char *fl__json_string(const cJSON *object, const char *key); /* The object owns the text. */
 /* Copies the text, and truncates it if it is too long. */

@@ -50,17 +50,6 @@ static const struct {
     {"ERR max number of clients", NULL, FL__CAUSE_MAXCLIENTS},
 };
 
-/* Before version 0.5.0, these refusals had no code. */
-static const struct {
-    const char *end;
-    unsigned code;
-} uncoded[] = {
-    {" does not lead", 3021},
-    {"ERR a name is not that of a voter, or no voter is in that zone", 3022},
-    {"ERR another member is about to take over", 3025},
-    {"ERR the members or the preference are being changed; not done, safe to retry", 3025},
-};
-
 void fl__problem_set(struct fl__problem *problem, enum fl__cause cause, const char *format, ...)
 {
     struct fl__problem made = {.cause = cause}; /* An argument may be the old text. */
@@ -91,11 +80,6 @@ enum fl__cause fl__cause_of(const char *error)
 /* Only the end counts: the rest of an error may quote what a user has sent. */
 static unsigned read_code(const char *error)
 {
-    const size_t size = strlen(error);
-    for (size_t k = 0; k < sizeof uncoded / sizeof uncoded[0]; k++)
-        if (size >= strlen(uncoded[k].end) &&
-            strcmp(error + size - strlen(uncoded[k].end), uncoded[k].end) == 0)
-            return uncoded[k].code;
     const char *mark = strrchr(error, '[');
     const bool is_code = mark != NULL && strncmp(mark, "[FL", 3) == 0 &&
                          strspn(mark + 3, "0123456789") == 4 && strcmp(mark + 7, "]") == 0;

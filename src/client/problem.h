@@ -1,8 +1,7 @@
 /* problem.h - why a command got no usable reply: a cause for the code, and a text for people.
  *
  * Code decides by the cause and the FL code, and never by the text. problem.c is the only place that reads
- * the words of error replies. It needs them where Redis or an older node gives an error no code of its
- * own. */
+ * the words of error replies. It needs them for the errors of Redis, which have no code of their own. */
 #ifndef FL_CLIENT_PROBLEM_H
 #define FL_CLIENT_PROBLEM_H
 

@@ -57,8 +57,7 @@
  * While the sending node cannot confirm its users, newer entries have an empty text, and their nodes lack
  * keys: see redact.c.
  *
- * A node of an older version may lack keys, version, uptime_us, web, https, vitals, jobs, drained and the
- * fields about snapshots. Ignore the fields that only a playground fills (docs/reference/events.md).
+ * Ignore the fields that only a playground fills (docs/reference/events.md).
  *
  * The fields of a key:
  *

@@ -10,8 +10,7 @@
  * which is mostly about clients and keys.
  *
  * Every five seconds the question is FAIRLEAD HISTORY instead: for the whole last hour after a page was
- * opened, else for the new samples. A member of an older version has no history, and is asked for it only
- * once for each page.
+ * opened, else for the new samples.
  *
  * Errands are logins, and what --web-admin allows: commands for a node, run in between. They carry a
  * visitor's password, so they go only to this node's Redis port, which forwards them on the peer port.
@@ -36,7 +35,6 @@
 #include "web.h"
 
 #include <cjson/cJSON.h>
-#include <math.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -276,8 +274,6 @@ static void take_history(struct fl__poller *poller, struct member *member, doubl
     struct cJSON *json = fl__validate_history(text, member->name);
     const cJSON *samples = cJSON_GetObjectItemCaseSensitive(json, "samples");
     int count = cJSON_GetArraySize(samples);
-    if (json == NULL)
-        member->history_at = HUGE_VAL;
     if (count > 0) {
         const cJSON *end_s = cJSON_GetArrayItem(cJSON_GetArrayItem(samples, count - 1), 0);
         member->history_from = end_s->valuedouble < 1e15 ? (uint64_t)end_s->valuedouble : 0;

@@ -150,17 +150,17 @@ static bool has_peers(const cJSON *peers)
     return cJSON_GetArraySize(peers) <= FL_MEMBERS_MAX;
 }
 
-/* The numbers of vitals.c (server), if the member's version has them. */
+/* The numbers of vitals.c (server). A member without a web port has no rates. */
 static bool has_vitals(const cJSON *view)
 {
     static const struct field fields[] = {
-        {"memory_max", FL__JSON_NUMBER, true},    {"disk_max", FL__JSON_NUMBER, true},
+        {"memory_max", FL__JSON_NUMBER, false},    {"disk_max", FL__JSON_NUMBER, false},
         {"writes", FL__JSON_NUMBER, true},        {"writes_p50_us", FL__JSON_NUMBER, true},
         {"writes_p99_us", FL__JSON_NUMBER, true}, {"reads", FL__JSON_NUMBER, true},
         {"reads_p50_us", FL__JSON_NUMBER, true},  {"reads_p99_us", FL__JSON_NUMBER, true},
     };
     const cJSON *vitals = cJSON_GetObjectItemCaseSensitive(view, "vitals");
-    return vitals == NULL || has_fields(vitals, fields, sizeof fields / sizeof fields[0]);
+    return has_fields(vitals, fields, sizeof fields / sizeof fields[0]);
 }
 
 static bool are_texts(const cJSON *texts)
@@ -174,7 +174,7 @@ static bool are_texts(const cJSON *texts)
     return true;
 }
 
-/* What recent_keys.c (keyspace) tells, if the member's version does. */
+/* What recent_keys.c (keyspace) tells. redact.c may have removed them. */
 static bool has_keys(const cJSON *keys)
 {
     static const struct field fields[] = {
@@ -210,7 +210,7 @@ static bool has_jobs(const cJSON *jobs)
     return cJSON_GetArraySize(jobs) <= FL_JOBS_MAX;
 }
 
-/* All fields that the first version had, and may have those that came later. */
+/* It may have further fields, as that of a later version does. */
 static bool is_view(const cJSON *view)
 {
     static const struct field fields[] = {
@@ -237,16 +237,16 @@ static bool is_view(const cJSON *view)
         {"writes", FL__JSON_NUMBER, false},
         {"peers", cJSON_Array, false},
         {"counters", cJSON_Object, false},
-        {"version", cJSON_String, true},
-        {"web", cJSON_String, true},
-        {"https", cJSON_True | cJSON_False, true},
-        {"uptime_us", FL__JSON_NUMBER, true},
-        {"vitals", cJSON_Object, true},
-        {"compacted", FL__JSON_NUMBER, true},
-        {"snapshot", FL__JSON_NUMBER, true},
-        {"snapshot_size", FL__JSON_NUMBER, true},
-        {"jobs", cJSON_Array, true},
-        {"drained", cJSON_True | cJSON_False, true},
+        {"version", cJSON_String, false},
+        {"web", cJSON_String, false},
+        {"https", cJSON_True | cJSON_False, false},
+        {"uptime_us", FL__JSON_NUMBER, false},
+        {"vitals", cJSON_Object, false},
+        {"compacted", FL__JSON_NUMBER, false},
+        {"snapshot", FL__JSON_NUMBER, false},
+        {"snapshot_size", FL__JSON_NUMBER, false},
+        {"jobs", cJSON_Array, false},
+        {"drained", cJSON_True | cJSON_False, false},
         {"fault", cJSON_String, true},
         {"remedy", cJSON_String, true},
         {"witness", cJSON_True | cJSON_False, true},

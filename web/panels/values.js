@@ -28,8 +28,8 @@ function written(node) {
   return values;
 }
 
-// A Map from what tells a key from all others to its value; null if the node does not tell: its version is older, or it
-// never answered.
+// A Map from what tells a key from all others to its value; null if the node does not tell: its keys are withheld, or
+// it never answered.
 export function valuesOf(node, live) {
   if (!live) return written(node);
   return node.keys ? new Map(node.keys.map((key) => [idOf(key), key])) : null;

@@ -85,12 +85,6 @@ static int say_failure(const struct fl__survey *survey, const struct fl__problem
     if (fl__survey_leader(survey) == NULL)
         return fl__survey_say_no_leader(survey);
     fl__say_error(FL__CODE_NODE_REFUSED, "the preference was not changed");
-    if (problem->cause == FL__CAUSE_UNKNOWN_SUBCOMMAND) {
-        fl__say_fact("now", "the leader runs version %s, which has no preferred leader",
-                     survey->views[survey->leader].version);
-        fl__say_fact("do", "upgrade all nodes first: fairlead upgrade check%s", options);
-        return FL__EXIT_REFUSED;
-    }
     fl__say_fact("now", "%s", problem->text);
     if (problem->code == FL__REPLY_NOT_VOTER) {
         say_voters(survey);

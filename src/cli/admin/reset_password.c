@@ -233,8 +233,7 @@ static int say_not_taken(const struct job *job)
                      (unsigned)job->identity.st_uid);
     else
         fl__say_fact("do",
-                     "start the nodes (that needs no login), and run this command again. The node in this "
-                     "directory must run a version that has reset-password");
+                     "start the nodes (that needs no login), and run this command again");
     return FL__EXIT_UNREACHABLE;
 }
 

@@ -331,9 +331,6 @@ static void explain_skip(const struct skipping *skipping)
         printf("         the entries after it, up to %" PRIu64 ", are applied as usual\n", leader->last);
     if (is_replica)
         printf("         if it is a timer, no timer runs until the deadline or the build changes\n");
-    if (leader->level < FL__SKIP_LEVEL)
-        printf("         the cluster moves to level %d, and refuses version 0.1.0 from then on\n",
-               FL__SKIP_LEVEL);
     if (entry->had_applied[0] != '\0')
         printf("  risk   %s may have applied it before a restart\n", entry->had_applied);
     if (entry->away[0] != '\0')
@@ -343,7 +340,7 @@ static void explain_skip(const struct skipping *skipping)
             "         if its client got a reply, that write is lost, and later ones may have other results\n");
     else
         printf("  risk   no node is known to have applied it%s\n",
-               entry->is_recorded || is_replica ? "" : ". Version 0.1.0 kept no record of that");
+               entry->is_current || is_replica ? "" : ". If version 0.1.0 wrote it, there is no record of that");
 }
 
 /* The leader may be new, or about to change. */
@@ -399,9 +396,6 @@ static int refuse_skip(const struct skipping *skipping)
         fl__say_fact("do", "start a corrected program, or a member that has applied the entry");
         advise(skipping, "", "or accept the new results, which changes acknowledged data: ", entry->index,
                " --accept");
-    } else if (entry->old[0] != '\0') {
-        fl__say_error(FL__CODE_NOT_SKIPPED, "the version on %s is too old to skip an entry", entry->old);
-        fl__say_fact("do", "start all nodes with this version, then run this command again");
     } else if (entry->coming[0] != '\0') {
         fl__say_error(FL__CODE_NOT_SKIPPED, "entry %s may still be applied on %s", skipping->index,
                       entry->coming);
@@ -464,7 +458,7 @@ static int say_other_entry(const struct skipping *skipping)
 static bool is_unsettled(const struct skipping *skipping)
 {
     const struct fl__fatal_entry *entry = &skipping->entry;
-    return entry->stopped[0] != '\0' && entry->passed[0] == '\0' && entry->old[0] == '\0' &&
+    return entry->stopped[0] != '\0' && entry->passed[0] == '\0' &&
            (entry->coming[0] != '\0' ||
             (skipping->survey->leader == skipping->survey->count && !entry->is_difference));
 }

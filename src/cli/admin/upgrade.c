@@ -100,16 +100,6 @@ static int print_json(const struct fl__survey *survey, int code)
     return fl__json_print(json, code);
 }
 
-/* One that does not know the question. */
-static int say_old_leader(const struct fl__view *leader)
-{
-    fl__say_error(FL__CODE_NODE_REFUSED, "%s leads, and runs a version that is too old to answer",
-                  leader->name);
-    fl__say_fact("now", "its version is %s", leader->version);
-    fl__say_fact("do", "start %s with the new version; another node leads meanwhile", leader->name);
-    return FL__EXIT_REFUSED;
-}
-
 /* Prints what the leader says to it; `out` takes an answer that is no refusal. Asking twice does no harm. */
 static int ask_leader(struct fl__survey *survey, const struct fl__asker *asker, const char *what, FILE *out)
 {
@@ -182,8 +172,6 @@ static int check_or_finish(struct fl__survey *survey, const struct fl__asker *as
     const bool finishes = strcmp(call->arguments[0], "finish") == 0,
                is_open = leader->level < leader->level_known;
     const uint64_t level = leader->level;
-    if (level == 0)
-        return say_old_leader(leader);
     /* An old leader says that all is done: it does not know that there is a higher level. */
     if (count_old(survey) > 0)
         return say_old_members(survey, call);

@@ -206,8 +206,6 @@ static int say_refused(const struct following *following)
     fl__say_fact("now", "%s: %s", round->address, round->problem.text);
     if (round->problem.cause == FL__CAUSE_NOPERM)
         fl__say_fact("do", "give this user the permission +fairlead|backup");
-    else if (round->problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND)
-        fl__say_fact("do", "upgrade the nodes: --follow needs version 0.11.0 on at least one of them");
     return FL__EXIT_REFUSED;
 }
 

@@ -48,7 +48,7 @@ static void keep_named(struct fl__nodes *nodes)
 static bool say_failed(const char *why)
 {
     fl__say_error(FL__CODE_NODE_REFUSED, "no backup was saved from memory: %s", why);
-    fl__say_fact("do", "keep the node running, and try again; it needs version 0.7.0 or later");
+    fl__say_fact("do", "keep the node running, and try again");
     fl__say_fact("or", "name another node with --node");
     return false;
 }

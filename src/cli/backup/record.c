@@ -4,24 +4,16 @@
 #include "cli/backup/nodes.h"
 #include "cli/common/message.h"
 #include "cli/common/value.h"
-#include "keyspace/entry/levels.h"
 
 #include <stdio.h>
 #include <string.h>
 
-bool fl__backup_may_record(const struct fl__nodes *nodes)
-{
-    const unsigned node = fl__nodes_choose(nodes);
-    return node == nodes->count || nodes->views[node]->level >= FL__BACKUP_STATE_LEVEL;
-}
-
 static bool send_value(struct fl__nodes *nodes, const char *what, uint64_t seconds, const char *warning)
 {
     char number[24];
-    struct fl__problem problem = {.text = "that needs version 0.3.0 on all nodes, and a complete upgrade"};
+    struct fl__problem problem;
     snprintf(number, sizeof number, "%llu", (unsigned long long)seconds);
-    if (fl__backup_may_record(nodes) &&
-        fl__nodes_request(nodes, (const char *[3]){"BACKUPSTATE", what, number}, &problem) < nodes->count)
+    if (fl__nodes_request(nodes, (const char *[3]){"BACKUPSTATE", what, number}, &problem) < nodes->count)
         return true;
     fflush(stdout);
     fprintf(stderr, "warning: %s\n", warning);

@@ -10,8 +10,6 @@
 struct fl__nodes;
 struct fl_backup;
 
-/* False: the cluster has a leader, and a level at which nothing can be recorded. */
-bool fl__backup_may_record(const struct fl__nodes *nodes);
 /* Records the date of a backup that was verified and stored. False: it may not have been recorded. */
 bool fl__backup_record(struct fl__nodes *nodes, const struct fl_backup *backup);
 /* Sets backup-max-age, unless it has that value. */

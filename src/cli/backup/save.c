@@ -258,7 +258,7 @@ static int save(struct saving *saving)
                          saving->place.objection == NULL && !saving->is_disputed && !saving->has_rival;
     saving->nodes.led_at = fl__now(); /* The download may have taken long. */
     if (is_good && !is_for_stdout(saving) && !fl__settings_flag(saving->settings, "no-record") &&
-        !saving->facts.is_embedded && fl__backup_may_record(&saving->nodes))
+        !saving->facts.is_embedded)
         saving->is_recorded = fl__backup_record(&saving->nodes, &saving->facts.head);
     const bool is_tidy =
         saving->rotation.count == 0 || fl__rotation_run(&saving->rotation, &saving->facts, saving->keep);

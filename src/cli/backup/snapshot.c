@@ -21,8 +21,6 @@
 #include <string.h>
 
 #define PATIENCE_US 30000000u /* The fsync at the end of a large snapshot shows no progress. */
-#define SKIPPED_US 2000000u   /* A node that begins no snapshot for so long has skipped it. */
-#define EXPIRED_US 11000000u  /* A node before 0.5.0 may ignore requests until its last one has expired. */
 #define REQUESTS_MAX 4
 
 enum state { ABSENT, OPEN, DONE, FAILED, STATE_COUNT };
@@ -37,8 +35,7 @@ struct waiting {
     enum state states[FL_MEMBERS_MAX];
     unsigned counts[STATE_COUNT];
     uint64_t work;     /* Changes whenever an open node gets closer to the snapshot. */
-    bool is_at_work;   /* An open node has a job, */
-    bool is_ready;     /* or is ready. */
+    bool is_ready;     /* An open node is ready. */
     bool has_new_term; /* There was an election since the request. */
 };
 
@@ -52,9 +49,6 @@ static int request(struct waiting *waiting)
     if (node == nodes->count) {
         fl__say_error(FL__CODE_NODE_REFUSED, "no snapshot could be started");
         fl__say_fact("now", "%s", problem.text);
-        if (problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND)
-            fl__say_fact("do", "this version has no snapshots or backups. Stop one node and copy its data "
-                               "directory, or upgrade all nodes first: docs/server/upgrades.md");
         return FL__EXIT_REFUSED;
     }
     const struct fl__view *view = nodes->views[node];
@@ -84,7 +78,7 @@ static void look(struct waiting *waiting)
 {
     fl__nodes_look(waiting->nodes);
     memset(waiting->counts, 0, sizeof waiting->counts);
-    waiting->work = waiting->is_at_work = waiting->is_ready = waiting->has_new_term = false;
+    waiting->work = waiting->is_ready = waiting->has_new_term = false;
     for (unsigned k = 0; k < waiting->nodes->count; k++) {
         const struct fl__view *view = waiting->nodes->views[k];
         waiting->states[k] = state_of(waiting, k);
@@ -92,7 +86,6 @@ static void look(struct waiting *waiting)
         if (waiting->states[k] != OPEN)
             continue;
         waiting->nodes->led_at = fl__now();
-        waiting->is_at_work |= view->job_count > 0;
         waiting->is_ready |= view->ready;
         waiting->has_new_term |= view->term > waiting->term;
         /* Entries after the request are no progress: clients may write for ever. */
@@ -112,8 +105,7 @@ static fl_time_us find_extension(const struct fl__nodes *nodes)
     return longest;
 }
 
-/* The marker may be lost with its leader. And a node before 0.4.0 skips a snapshot while it still saves an
- * earlier one, or while it is far behind. In both cases the request is repeated. */
+/* The marker may be lost with its leader, so the request is repeated after an election. */
 static int await(struct waiting *waiting)
 {
     const fl_time_us timeout = waiting->nodes->asker->timeout;
@@ -132,10 +124,8 @@ static int await(struct waiting *waiting)
         if ((counts[OPEN] == 0 && counts[DONE] + counts[FAILED] > 0) ||
             (idle > PATIENCE_US + extension && idle > timeout))
             break;
-        const bool is_skipped =
-            !waiting->is_at_work && idle > (waiting->requests == 1 ? SKIPPED_US : EXPIRED_US) + extension;
         if (counts[OPEN] == 0 ||
-            (waiting->requests < REQUESTS_MAX && (waiting->has_new_term || is_skipped))) {
+            (waiting->requests < REQUESTS_MAX && waiting->has_new_term)) {
             fl__progress_end(&progress);
             code = waiting->requests < REQUESTS_MAX ? request(waiting) : FL__EXIT_NO_QUORUM;
             moved_at = fl__now();

@@ -21,7 +21,6 @@
 #include "cli/doctor/divergence.h"
 #include "cli/doctor/fatal.h"
 #include "cli/local/cluster.h"
-#include "cli/query/older_status.h"
 #include "cli/query/request.h"
 
 #include <stdlib.h>
@@ -58,7 +57,6 @@ static void count_event(const struct fl__survey *survey, struct fl__view *view, 
         vitals->slow_disks += strcmp(event, "slow-disk") == 0;
         vitals->quorums_lost += strcmp(event, "quorum-lost") == 0;
     }
-    fl__older_status_note_event(view, json);
     cJSON_Delete(json);
 }
 

@@ -21,8 +21,6 @@ static void add_name(char list[FL__NAMES_SIZE], const struct fl__view *view)
 
 static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
 {
-    if (view->answers && view->level_known < FL__SKIP_LEVEL)
-        add_name(entry->old, view);
     if (view->is_witness)
         return; /* It passes each entry without running it, and so has neither results nor a state. */
     if (view->answers && view->fatal == 0 && fl__view_stands_by(view) && view->applied < entry->index) {
@@ -34,7 +32,7 @@ static void place(struct fl__fatal_entry *entry, const struct fl__view *view)
         entry->is_tick |= view->fatal_is_tick;
         entry->is_difference |= view->fatal_is_difference;
         entry->lacks_memory |= view->is_out_of_memory;
-        entry->is_recorded |= view->applied_level >= FL__SKIP_LEVEL;
+        entry->is_current |= view->applied_level != 0 && view->applied_level >= view->level;
         if (view->fatal_was_applied)
             add_name(entry->had_applied, view);
     } else if (view->fatal > entry->index) {
@@ -52,8 +50,6 @@ void fl__fatal_entry_find(const struct fl__survey *survey, fl_index index, struc
     for (unsigned i = 0; i < survey->count; i++)
         if (!fl__survey_is_gone(survey, &survey->views[i]))
             place(out, &survey->views[i]);
-    if (out->is_recorded) /* No older version runs at that level. A node that is starting reports no level. */
-        out->old[0] = '\0';
 }
 
 fl_index fl__fatal_entry_next(const struct fl__survey *survey)

@@ -15,7 +15,6 @@ struct fl__survey;
 
 #define FL__NAMES_SIZE ((size_t)FL_MEMBERS_MAX * (FL_NAME_MAX + 2))
 #define FL__OTHER_RESULTS "the program now computes other results than callers were told. Nothing is lost"
-#define FL__SKIP_LEVEL 8 /* The level from which entries can be skipped; a skip raises a lower one to it. */
 
 /* The members as they stand towards one entry. Each is a list of names, "n1, n2"; empty: nobody. */
 struct fl__fatal_entry {
@@ -24,13 +23,12 @@ struct fl__fatal_entry {
     char had_applied[FL__NAMES_SIZE]; /* Those of them that applied it in an earlier process. */
     char passed[FL__NAMES_SIZE];      /* Have a state that holds it, and go on. */
     char coming[FL__NAMES_SIZE];      /* Have neither reached it nor stopped. */
-    char old[FL__NAMES_SIZE];         /* Answer, and run a version that cannot skip. */
     char away[FL__NAMES_SIZE];        /* Do not answer, or are damaged. */
     fl_index later;                   /* A member has stopped at this entry behind it; 0: none has. */
     bool lacks_memory;                /* Memory has run out within it on a member. */
     bool is_difference; /* A member has stopped because its results differ from those that callers got. */
     bool is_tick;       /* It holds no command. */
-    bool is_recorded;   /* It is of level 8 or later: a node that applied it would know. */
+    bool is_current; /* It is known to be of the cluster's present level, and not from before an upgrade. */
     bool has_standby;   /* Only the leader knows whether an earlier build has applied the entry there. */
 };
 

@@ -281,7 +281,7 @@ static void find_full_log(const struct fl__exam *exam, const struct fl__view *vi
             out, "do",
             "restart the nodes one at a time with a larger %s. Only a program that calls fl_node_snapshots() or fl_node_on_disk() can compact its log",
             FL__WORDING(&exam->survey, LOG_MAX));
-    else if (view->level < view->level_known)
+    else if (view->level < view->level_known && view->snapshot == 0 && view->snapshots_failed == 0)
         fl__finding_say(out, "do", "finish the upgrade, which log compaction needs: %s upgrade finish%s",
                         exam->program, exam->options);
     else

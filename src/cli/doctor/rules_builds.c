@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-#define RELEASES_LEVEL 17 /* The first level with switches, and the highest of version 0.10.0. */
-
 static bool serves(const struct fl__survey *survey, const struct fl__view *view)
 {
     return fl__build_status_of(survey, view).state == FL__BUILD_STATE_SERVES;
@@ -75,12 +73,6 @@ static void add_changed_build(const struct fl__view *view, struct fl__findings *
                     "%s runs a changed build, because its trial only reports", view->name);
     fl__finding_say(out, "now", "%s", view->verdict_detail);
     fl__finding_say(out, "do", "check the data: the build has run acknowledged writes again");
-
-    /* Without an option, only version 0.10.0 runs a changed build, and only below the level of releases. */
-    const bool is_of_0_10_0 = view->level_known == RELEASES_LEVEL;
-    if (is_of_0_10_0 && view->level < RELEASES_LEVEL)
-        fl__finding_say(out, "", "finish the upgrade of Fairlead before you change the program again");
-    else
         fl__finding_say(out, "",
                         "to make a changed build stand by, remove the option `trial_only_reports` in C, "
                         "or `stops_if_results_differ=False` in Python");

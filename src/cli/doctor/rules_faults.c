@@ -53,16 +53,15 @@ static enum fl__fault_id find_first(const struct fl__view *view, uint32_t code)
     return id;
 }
 
-/* An older node does not follow the table, so its fault may forbid other things. */
 void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
                           const struct fl__fault_row *row)
 {
     const bool stops_serving = row->forbids & (FL__SERVE | FL__SERVE_BESIDE_FIT);
     const bool stops_leading = row->forbids & (FL__LEAD | FL__CAMPAIGN);
     const bool needs_other_voter = !(row->forbids & (FL__SERVE | FL__CAMPAIGN));
-    if (view->lists_faults && needs_other_voter && exam->survey.count == 1)
+    if (needs_other_voter && exam->survey.count == 1)
         fl__finding_say(out, "fault", "%s", row->word);
-    else if (view->lists_faults)
+    else
         fl__finding_say(out, "fault", "%s, which forbids %s%s%s", row->word,
                         !stops_serving  ? "leading"
                         : stops_leading ? "serving and leading"

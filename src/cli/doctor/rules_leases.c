@@ -1,11 +1,9 @@
-/* rules_leases.c - the rule of `doctor` about --reads lease: all voters need it, the cluster needs a level,
- * and the promises must be long enough for the distance. */
+/* rules_leases.c - the rule of `doctor` about --reads lease: all voters need it, and the promises must
+ * be long enough for the distance. */
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
 #include "cli/doctor/doctor.h"
 #include "cli/query/wording.h"
-
-#define LEASE_LEVEL 11
 
 /* Whether the node is a voter that has told its settings. */
 static bool is_known_voter(const struct fl__survey *survey, const struct fl__view *view)
@@ -57,7 +55,7 @@ bool fl__leases_are_failing(const struct fl__survey *survey)
     if (survey->leader >= survey->count || survey->health == FL__UNAVAILABLE)
         return false;
     const struct fl__view *leader = &survey->views[survey->leader];
-    if (leader->vitals.lease_us == 0 || leader->level < LEASE_LEVEL || count_voters(survey, false) > 0)
+    if (leader->vitals.lease_us == 0 || count_voters(survey, false) > 0)
         return false;
     unsigned enough = 0;
     for (unsigned k = 0; k < survey->count; k++)
@@ -108,21 +106,9 @@ void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *ou
     const unsigned with = count_voters(survey, true), without = count_voters(survey, false);
     if (exam->lacks_lease)
         report_missing_lease(exam, out);
-    if (with == 0 || survey->leader >= survey->count)
+    if (with == 0 || without == 0 || survey->leader >= survey->count)
         return;
-    const uint64_t level = survey->views[survey->leader].level;
-    const bool is_too_old = level < LEASE_LEVEL;
-    if (!is_too_old && without == 0)
-        return;
-    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "%s %s",
-                    is_too_old ? "the cluster's level is too low for" : "only some voters have",
-                    FL__WORDING(survey, LEASES));
-    if (is_too_old) {
-        fl__finding_say(out, "now", "the cluster uses level %llu, and leases need level %d",
-                        (unsigned long long)level, LEASE_LEVEL);
-        fl__finding_say(out, "do", "%s upgrade check%s", exam->program, exam->options);
-        return;
-    }
+    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "only some voters have %s", FL__WORDING(survey, LEASES));
     say_voters_without(out, survey);
     fl__finding_say(out, "do", "restart these nodes one at a time, with: %s", FL__WORDING(survey, LEASES));
     fl__finding_say(out, "or", "restart the other voters without it");

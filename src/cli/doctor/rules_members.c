@@ -5,15 +5,12 @@
 
 #include <string.h>
 
-#define DROP_LEVEL 12 /* A leader that knows this level drops an abandoned successor. */
-
 void fl__rules_members_namesakes(const struct fl__exam *exam, const struct fl__view *view,
                                  struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
     if (survey->leader >= survey->count || view->successor.id[0] == '\0')
         return;
-    const struct fl__view *leader = &survey->views[survey->leader];
     fl__finding_add(out, FL__WARNING, FL__CODE_NAMESAKES, "two members are named %s", view->name);
     fl__finding_say(out, "now", "the original runs at %s; a new node at %s was to replace it, and %s",
                     view->peer_listed, view->successor.peer,
@@ -21,11 +18,8 @@ void fl__rules_members_namesakes(const struct fl__exam *exam, const struct fl__v
     if (view->successor.connected) {
         fl__finding_say(out, "then", "the new node takes the place once it has caught up");
         fl__finding_say(out, "do", "to keep the original, stop the new node");
-    } else if (leader->level_known >= DROP_LEVEL) {
-        fl__finding_say(out, "then", "the leader removes the new node once the original has caught up");
     } else {
-        fl__finding_say(out, "do", "send to the leader, %s: FAIRLEAD MEMBER REMOVE %s ID %s", leader->address,
-                        view->name, view->successor.id);
+        fl__finding_say(out, "then", "the leader removes the new node once the original has caught up");
     }
 }
 

@@ -232,7 +232,7 @@ void fl__rules_refusal_peers(const struct fl__exam *exam, const struct fl__view 
             fl__finding_say(out, "now", "%s", fl__refusal_text(&refusal, text));
     if (find_blame(survey, view, &refusal))
         say_remedy(out, exam, view, &refusal);
-    else /* An older version, or the node that refused it has gone since. This text has a remedy. */
+    else /* The node that refused it has gone since. This text has a remedy. */
         fl__finding_say(out, "now", "%s", view->damage);
 }
 

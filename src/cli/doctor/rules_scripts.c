@@ -5,7 +5,7 @@
 
 #include <inttypes.h>
 
-/* Nodes that are older than version 0.10.0 have no hash. */
+/* A node that runs no scripts, or does not answer, has no hash. */
 void fl__rules_scripts(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;

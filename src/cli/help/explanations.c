@@ -222,9 +222,9 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_NOT_SKIPPED, "error", "the cluster is not past the entry",
      "`fairlead skip` has changed nothing, or has started and not all nodes are past the entry yet. The "
      "message states which.",
-     "An entry is skipped only if every node that answers has stopped at it, and runs a version that knows level 8. If a "
+     "An entry is skipped only if every node that answers has stopped at it. If a "
      "node does not answer, or had applied the entry, an acknowledged write may be lost, and --force is needed.",
-     "Start all nodes with this version, and follow the advice of fairlead doctor. Running the command again "
+     "Start all nodes, and follow the advice of fairlead doctor. Running the command again "
      "is safe."},
     {FL__CODE_RDB_FILE, "error", "the file to import is incomplete or cannot be read",
      "`fairlead import` checks the whole file before it writes the first key. This file failed the check, so the cluster "
@@ -251,10 +251,9 @@ static const struct fl_explanation pages[] = {
      "whenever its position is gone. If readers often fall behind, drop the feed and create it with a larger MAXSIZE."},
     {FL__CODE_NO_FEED, "error", "there is no such feed",
      "`fairlead watch` reads a change feed, and the selected database has none of this name.",
-     "The feed was never created, was dropped, or is in another database. Or the key is an ordinary key. Or the "
-     "cluster is below level 11, and has no feeds yet.",
+     "The feed was never created, was dropped, or is in another database. Or the key is an ordinary key.",
      "FEED LIST shows the feeds of a database, and --database N selects one. An administrator creates a feed with "
-     "FEED CREATE NAME PREFIX PREFIX VALUES. For the cluster's level: fairlead upgrade check."},
+     "FEED CREATE NAME PREFIX PREFIX VALUES."},
     {FL__CODE_WATCH_DENIED, "error", "the user may not read the feed or its keys",
      "A node has answered NOPERM to a command of `fairlead watch`.",
      "The user needs XREAD and XINFO STREAM, and read access to the feed's key. --database needs SELECT. --list also "
@@ -282,8 +281,8 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_NOT_FOLLOWED, "error", "the archive cannot be continued",
      "`fairlead backup save --follow` has stopped. The entries that it has archived stay valid, and the cluster is not "
      "affected.",
-     "The archive's disk is full or has failed, or another process follows into the same directory. Or the nodes are "
-     "too old for --follow, or refuse this user. Or the cluster has the id of the archive's cluster, but other entries: "
+     "The archive's disk is full or has failed, or another process follows into the same directory. Or the nodes "
+     "refuse this user. Or the cluster has the id of the archive's cluster, but other entries: "
      "it was created again, or all its nodes got older copies of their disks.",
      "Remove the cause that the error names, and start the command again. It continues where it has stopped, or else "
      "begins again with a new backup. For a cluster with other entries, name a new directory."},
@@ -342,7 +341,7 @@ static const struct fl_explanation pages[] = {
      "Its data directory was used before, perhaps as a member that was removed.",
      "Stop the node, and start it with an empty data directory and --members."},
     {FL__CODE_CHANGE_VERSION, "error", "a node's version does not support this",
-     "All nodes must support membership changes, and a witness needs level 18. Nothing was changed.",
+     "The cluster's level does not allow this change, or the new node cannot run at that level. Nothing was changed.",
      "An upgrade is not complete, or the new node is older than the cluster.",
      "See what is missing: fairlead upgrade check."},
     {FL__CODE_CHANGE_SCRIPTS, "error", "the new node computes Lua scripts differently",

@@ -36,8 +36,7 @@ const struct fl_explanation fl__finding_pages[] = {
      "clocks, and no data is lost. But the cluster's wall clock follows the clocks of a majority, and "
      "absolute expiry times (EXAT, EXPIREAT) use it. If a majority is wrong, these keys expire too early or "
      "too late.",
-     "A machine uses no time server, or a different one. Or the upgrade from an older version is not complete: until "
-     "then, all keys expire by the clock of the leader.",
+     "A machine uses no time server, or a different one.",
      "Let all machines use the same time server. Once a majority of the clocks is right, the cluster's wall "
      "clock is right within two seconds."},
     {FL__CODE_LOG_NEARLY_FULL, "problem", "the log is near its limit",
@@ -267,7 +266,7 @@ const struct fl_explanation fl__finding_pages[] = {
     {FL__CODE_NO_ZONE, "hint", "some voters have no zone",
      "Other voters name their zones. If the voters without a zone are in one of these, or share another one, the "
      "failure of that zone may cost the quorum.",
-     "These nodes were started without --zone, run a version before 0.3.0, or have been down since zones were set.",
+     "These nodes were started without --zone, or have been down since zones were set.",
      "Restart them with --zone NAME, one after the other."},
     {FL__CODE_PREFERENCE, "warning", "the leadership does not return to a preferred member",
      "The cluster has a preference (fairlead leader prefer), and another node leads. Either no voter matches the "
@@ -293,9 +292,9 @@ const struct fl_explanation fl__finding_pages[] = {
      "pipe, and nothing runs `fairlead backup verify --record` on the result.",
      "Read the output of the job, and run it again. If the cluster needs no backups, use CONFIG SET backup-max-age 0."},
     {FL__CODE_LEASES, "warning", "--reads lease is not in full effect",
-     "A leader has a lease only if it and a majority of the voters run with --reads lease, at level 11 or higher. "
+     "A leader has a lease only if it and a majority of the voters run with --reads lease. "
      "Otherwise reads are still linearizable, but each waits for a round trip.",
-     "Some voters were started without the setting, or with a full disk. Or an upgrade is not complete. "
+     "Some voters were started without the setting, or with a full disk. "
      "Or the promises, which last half an election timeout, end before the next heartbeat is answered.",
      "Restart the voters one at a time, all with the same --reads and --election-timeout. `fairlead doctor` "
      "names a timeout that is long enough. Complete the upgrade: `fairlead upgrade check`."},
@@ -451,7 +450,7 @@ const struct fl_explanation fl__finding_pages[] = {
      "behind. A gap cannot be filled, and the finding ends a day after it."},
     {FL__CODE_NOT_CHECKED, "hint", "a node is up, but the command cannot reach its address",
      "The cluster hears from this node, but the command cannot reach its Redis port. Another member forwards the "
-     "command's requests to it. If one of the two runs an older version, that fails: then the node's disk, memory, "
+     "command's requests to it. If that fails too, the node's disk, memory, "
      "clock and certificates were not checked.",
      "The command runs outside the nodes' network, through a port-forward, a tunnel or a load balancer. Or a firewall "
      "blocks that port, or the node's --advertise is wrong.",

@@ -639,7 +639,6 @@ static int act(const struct fl__command_line *call)
     import->to.pile = &import->pile;
     int code = fl__settings_flag(&call->settings, "check") ? open_local(import)
                                                            : open_cluster(&import->to.route, call);
-    import->sheet.lacks_types = !import->sheet.is_check && import->to.route.level < FL__STREAMS_LEVEL;
     fl__import_evictions_begin(&import->evictions, &import->to.route.known);
     if (code == FL__EXIT_OK && fl__import_is_file(call->arguments[0]))
         code = copy_file(import, call->arguments[0]);

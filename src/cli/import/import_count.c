@@ -109,8 +109,7 @@ void fl__sheet_leave(struct fl__tally_sheet *sheet, unsigned base, struct fl__wo
     char reason[FL__REASON_SIZE];
     if (sheet->is_followed && fl__key_set_add(&sheet->told, base, key) == 0)
         return;
-    if (text != NULL && fl__cause_of(text) == FL__CAUSE_UNKNOWN_TYPE && fl__rdb_is_held(kind) &&
-        !sheet->lacks_types)
+    if (text != NULL && fl__cause_of(text) == FL__CAUSE_UNKNOWN_TYPE && fl__rdb_is_held(kind))
         text = kind == FL__RDB_KIND_STREAM
                    ? "RESTORE refuses them; the names of groups and consumers may have at most 4 KiB"
                    : "RESTORE finds their data malformed";

@@ -33,7 +33,6 @@ struct fl__tally_sheet {
     struct fl__left_behind libraries_left; /* and that were not; the reason is that of the first one. */
     bool has_idempotence;                  /* A stream has used XADD IDMP, whose state is not copied. */
     bool is_check;                         /* Nothing is written, so the report says what would happen. */
-    bool lacks_types;                      /* The cluster is of a version without streams and field expiry. */
     /* Where the source is followed, keys come again and again. */
     bool is_followed;
     bool is_first_over;      /* All keys were read once; what comes now are changes: */

@@ -3,7 +3,7 @@
 
 #include "cli/query/survey.h"
 
-/* A member of version 0.10.0 does not explain its trial, so the table of faults supplies the texts. */
+/* Until the member has a verdict to explain, the table of faults supplies the texts. */
 static struct fl__build_status explain_wait(const struct fl__view *view, enum fl__build_state state,
                                             enum fl__fault_id fault)
 {

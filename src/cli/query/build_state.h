@@ -1,8 +1,8 @@
 /* build_state.h - the state of a replica's build, as `status`, `top` and `doctor` show it.
  *
- * A member serves, is starting, or stands by. The state follows from the faults that the member reports, so
- * members of version 0.10.0 have one too. A member has no state if it does not answer, or if something other
- * than its build keeps it from serving. */
+ * A member serves, is starting, or stands by. The state follows from the faults that the member reports.
+ * A member has no state if it does not answer, or if something other than its build keeps it from
+ * serving. */
 #ifndef FL_CLI_QUERY_BUILD_STATE_H
 #define FL_CLI_QUERY_BUILD_STATE_H
 

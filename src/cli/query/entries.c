@@ -36,15 +36,14 @@ static bool append(struct fl__entries *entries, struct fl__told_entry entry, con
 /* Appends the element in that place of an answer. */
 static bool take_element(struct fl__entries *entries, const struct fl__answer *answer, size_t place)
 {
-    if (!fl__part_holds(answer, place, "::$::$"))
+    if (!fl__part_holds(answer, place, "::$::$:"))
         return false;
-    const bool has_date = fl__part_holds(answer, place, "::$::$:");
     struct fl__told_entry entry = {
         .index = (fl_index)fl__number_at(answer, place + 1),
         .term = (fl_term)fl__number_at(answer, place + 2),
         .committed = fl__number_at(answer, place + 4) != 0,
         .durable = fl__number_at(answer, place + 5) != 0,
-        .wall_us = has_date ? (uint64_t)fl__number_at(answer, place + 7) : 0,
+        .wall_us = (uint64_t)fl__number_at(answer, place + 7),
     };
     snprintf(entry.kind, sizeof entry.kind, "%s", fl__text_at(answer, place + 3));
     /* A snapshot has all earlier entries too, so its gap begins after the last element. */
@@ -97,16 +96,14 @@ bool fl__entries_get(const struct fl__asker *asker, const struct fl__view *view,
     return true;
 }
 
-enum fl__node_search fl__entries_search(const struct fl__asker *asker, const struct fl__view *view,
-                                        fl_index first, fl_index last, const char *text,
-                                        struct fl__entries *out, char problem[FL__PROBLEM_SIZE])
+bool fl__entries_search(const struct fl__asker *asker, const struct fl__view *view, fl_index first,
+                        fl_index last, const char *text, struct fl__entries *out, char problem[FL__PROBLEM_SIZE])
 {
     *out = (struct fl__entries){.reached = first - 1};
     if (ask_once(asker, view, last, text, out, problem))
-        return FL__NODE_SEARCHED;
+        return true;
     fl__entries_release(out);
-    const bool lacks_match = strstr(problem, "wrong number of arguments") != NULL;
-    return lacks_match ? FL__NODE_CANNOT_SEARCH : FL__NODE_SEARCH_FAILED;
+    return false;
 }
 
 void fl__entries_release(struct fl__entries *entries)

@@ -33,15 +33,9 @@ struct fl__entries {
 /* The entries [first, last] that the node has; false, with the reason in `problem`, if it does not say. */
 bool fl__entries_get(const struct fl__asker *asker, const struct fl__view *view, fl_index first,
                      fl_index last, struct fl__entries *out, char problem[FL__PROBLEM_SIZE]);
-
-enum fl__node_search {
-    FL__NODE_SEARCHED,
-    FL__NODE_CANNOT_SEARCH, /* Its version is too old. */
-    FL__NODE_SEARCH_FAILED, /* `problem` has the reason. */
-};
-
-/* Lets the node search the beginning of [first, last] for the text. out->reached says how far it got. */
-enum fl__node_search fl__entries_search(const struct fl__asker *asker, const struct fl__view *view,
+/* Lets the node search the beginning of [first, last] for the text. out->reached says how far it got.
+ * False, with the reason in `problem`, if it does not say. */
+bool fl__entries_search(const struct fl__asker *asker, const struct fl__view *view,
                                         fl_index first, fl_index last, const char *text,
                                         struct fl__entries *out, char problem[FL__PROBLEM_SIZE]);
 void fl__entries_release(struct fl__entries *entries);

@@ -354,7 +354,7 @@ static void ask_members(struct gathering *gathering)
     }
 }
 
-/* Asks the member through one relay at a time. A relay may refuse, because it runs an older version. */
+/* Asks the member through one relay at a time. A relay may have lost its connection to the member. */
 static void ask_through_relay(struct gathering *gathering, const struct fl__view *view)
 {
     const struct fl__survey *survey = gathering->survey;

@@ -17,7 +17,6 @@
 #include "cli/query/client_port.h"
 #include "cli/query/disk_fault.h"
 #include "cli/query/lists.h"
-#include "cli/query/older_status.h"
 #include "cli/query/refusal.h"
 #include "cli/query/status_reply.h"
 #include "cli/query/succession.h"
@@ -274,9 +273,7 @@ static bool is_up(const struct fl__survey *survey, const struct fl__view *report
 
 uint64_t fl__view_faults(const struct fl__view *view)
 {
-    if (!view->answers)
-        return 0;
-    return view->lists_faults ? fl__faults_parse(view->fault_words) : fl__older_status_faults(view);
+    return view->answers ? fl__faults_parse(view->fault_words) : 0;
 }
 
 bool fl__view_has(const struct fl__view *view, uint64_t faults)
@@ -495,9 +492,6 @@ static void judge_serving(struct fl__survey *survey, const struct tally *tally, 
     char full[sizeof leader->full_disks + 96] = "";
     if (leader->full_disks[0] != '\0')
         snprintf(full, sizeof full, "%s, writes are refused; ", leader->full_disks);
-    else if (strcmp(leader->full, "disk") == 0) /* Before version 0.5.0, a leader does not say which. */
-        snprintf(full, sizeof full, "the disk of %s or of a majority is full, writes are refused; ",
-                 leader->name);
     else if (leader->full[0] != '\0')
         snprintf(full, sizeof full, "%s's %s is full, writes are refused until it is compacted; ",
                  leader->name, leader->full);

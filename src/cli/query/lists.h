@@ -12,7 +12,7 @@ struct fl__survey;
 
 /* How a node with an empty directory joins this cluster. */
 enum fl__list_use {
-    FL__LIST_USE_UNKNOWN, /* The members differ, or are of a version that does not say. */
+    FL__LIST_USE_UNKNOWN, /* The members differ, or do not say. */
     FL__LIST_USE_ALL,     /* All members that answer have a list, so a node joins with its usual settings. */
     FL__LIST_USE_NONE,    /* No member that answers has a list, so a node needs --join. */
 };

@@ -20,7 +20,6 @@
 #include <string.h>
 
 #define PAUSE_US 100000u
-#define WITNESS_LEVEL 18 /* From this level on, a cluster can have witnesses. */
 #define REMOVAL_LOOKS 15 /* A member dials a lost connection again within about a second. */
 
 /* `word` is the refusal's name in the reply to FAIRLEAD MEMBER. */
@@ -123,9 +122,6 @@ static void ask_once(const struct fl__view *leader, const struct fl__asker *aske
     write_words(change, ask.words);
     if (fl__request(asker, leader, &ask)) {
         read_outcome(fl__ask_text(&ask), outcome);
-    } else if (ask.problem.cause == FL__CAUSE_UNKNOWN_SUBCOMMAND) {
-        *outcome = (struct fl__outcome){.result = FL__CHANGE_REFUSED, .why = FL_CHANGE_VERSION};
-        memcpy(outcome->member, leader->name, sizeof outcome->member);
     } else if (fl__problem_is_reply(&ask.problem) && !fl__problem_may_pass(&ask.problem)) {
         outcome->result = FL__CHANGE_REFUSED;
     } else if (ask.is_sent && !fl__request_was_not_forwarded(&ask)) {
@@ -339,19 +335,11 @@ static void say_data_voters(const struct fl__survey *survey, const struct fl__me
     say_forced("or", *change, options);
 }
 
-static void say_version(const struct fl__survey *survey, const struct fl__membership_request *change,
-                        const struct fl__outcome *outcome, const char *options)
+static void say_version(const struct fl__outcome *outcome, const char *options)
 {
-    const struct fl__view *leader = fl__survey_leader(survey);
     fl__say_fact("now", "%s",
                  outcome->member[0] != '\0' ? outcome->member : "the cluster's level is too low");
     fl__say_fact("do", "fairlead upgrade check%s", options);
-    /* A witness answers an older leader like a node that is too old itself, so that leader blames the
-     * witness. */
-    const bool blames_new_node = change->name != NULL && strcmp(outcome->member, change->name) == 0;
-    if (blames_new_node && leader != NULL && leader->level_known < WITNESS_LEVEL)
-        fl__say_fact("", "if %s is a witness, first upgrade all members to version 0.11.0 or later",
-                     change->name);
 }
 
 static void say_without_learner(struct fl__membership_request change, const char *options)
@@ -400,7 +388,7 @@ static void say_facts(const struct fl__survey *survey, const struct fl__membersh
         say_place(survey, change, outcome, options);
         return;
     case FL_CHANGE_VERSION:
-        say_version(survey, change, outcome, options);
+        say_version(outcome, options);
         return;
     case FL_CHANGE_SCRIPTS:
         fl__say_fact("now", "a script could leave %s with other data than the leader has", outcome->member);
@@ -417,8 +405,7 @@ static void say_facts(const struct fl__survey *survey, const struct fl__membersh
         say_data_voters(survey, change, outcome, options);
         return;
     case FL_CHANGE_WITNESS_LEVEL:
-        fl__say_fact("do", "when all members run version 0.11.0 or later: fairlead upgrade finish%s",
-                     options);
+        fl__say_fact("do", "fairlead upgrade finish%s", options);
         say_command("", "then repeat the command", change, options);
         return;
     case FL_CHANGE_WITNESS_NO_SNAPSHOTS:

@@ -3,7 +3,6 @@
 
 #include "base/json.h"
 #include "cli/common/value.h"
-#include "cli/query/older_status.h"
 #include "cli/query/survey.h"
 
 #include <stdio.h>
@@ -101,7 +100,6 @@ static void read_own(const cJSON *json, struct fl__view *out)
 #define NODE READ_FIELD
 #include "base/status_fields.inc"
     out->answers = true;
-    out->lists_faults = fl__json_item(json, "faults") != NULL;
     out->has_application_version = fl__json_has_number(json, "application_version");
     out->succession = parse_succession(out->succession_word);
     (void)fl_address_split(out->peer_listen, NULL, &out->peer_port);
@@ -395,7 +393,6 @@ bool fl__survey_read(const char *text, struct fl__survey *survey, const char *as
         snprintf(view->address, sizeof view->address, "%s",
                  asked != NULL ? asked : fl__json_string(json, "listen"));
         read_members(json, survey, view);
-        fl__older_status_complete(view);
         if (view->peer[0] == '\0') /* It is no member yet, or no longer. */
             memcpy(view->peer, view->peer_listen, sizeof view->peer);
     }

@@ -93,7 +93,6 @@ struct fl__view {
 #define NODE FL__STATUS_FIELD
 #include "base/status_fields.inc"
     bool has_application_version;
-    bool lists_faults;                /* Its status has "faults": see fl__view_faults(). */
     char announced[FL_ADDRESS_MAX];   /* Where it says that clients reach it. */
     uint16_t peer_port;               /* On which it listens; 0: it has not said. */
     char peer_listed[FL_ADDRESS_MAX]; /* Where another member looks for it; empty: none has said. */
@@ -105,7 +104,7 @@ struct fl__view {
     struct fl__job jobs[FL_JOBS_MAX];
     unsigned job_count;
     /* From the leader's answer. */
-    char kind[12]; /* "voter", "learner", "joining", "leaving"; empty: it is too old to say. */
+    char kind[12]; /* "voter", "learner", "joining", "leaving"; empty: no node has said. */
     bool voter, wants_vote, connected, has_match;
     bool is_replacing; /* It is to take the place of another member, which has not left yet. */
     bool old_votes; /* A member of the same name, whose place this one is about to take, counts as a voter. */
@@ -282,7 +281,7 @@ bool fl__survey_has_long_entry(const struct fl__survey *survey, const struct fl_
 /* The first such member; NULL: there is none. */
 const struct fl__view *fl__survey_find_long_entry(const struct fl__survey *survey);
 
-/* The faults that the node reports, as in base/faults.h. Those of an older node follow from its flags. */
+/* The faults that the node reports, as in base/faults.h. */
 uint64_t fl__view_faults(const struct fl__view *view);
 bool fl__view_has(const struct fl__view *view, uint64_t faults); /* Any of them. */
 /* The node is out of service only because its data is outvoted. It still votes, and stores the log. */

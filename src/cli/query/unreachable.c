@@ -274,7 +274,7 @@ int fl__survey_say_no_leader(const struct fl__survey *survey)
         fl__say_error(FL__CODE_UNREACHABLE, "%s leads, but this command cannot reach it", leader->name);
         fl__say_fact("now", "%s: %s", leader->address, leader->problem.text);
         if (fl__request_needs_relay(leader))
-            fl__say_fact("", "no member has forwarded the request; older versions cannot do that");
+            fl__say_fact("", "no member has forwarded the request");
         fl__say_fact(
             "do",
             "add to --node an address at which this machine reaches %s, or run the command inside the nodes' network",

@@ -50,17 +50,12 @@ void fl__grep_count(struct fl__grep *grep, fl_index first, struct fl__entries *e
     grep->last = entries->reached;
     for (size_t k = 0; k < entries->count; k++) {
         const struct fl__told_entry entry = entries->list[k];
-        const bool is_gap = fl__entries_gap_text(entry.kind) != NULL;
-        if (is_gap)
-            count_gap(grep, &entry);
-        /* An old node has returned all its entries. Any other source has left out those without the text. */
-        const bool matches =
-            !is_gap &&
-            (!grep->is_shallow || fl__search_in(&grep->search, fl__bytes_of(fl__entries_text(&entry))));
-        if (matches)
-            entries->list[kept++] = entry;
-        else
-            free(entry.text);
+        if (fl__entries_gap_text(entry.kind) == NULL) {
+            entries->list[kept++] = entry; /* The source has left out the entries without the text. */
+            continue;
+        }
+        count_gap(grep, &entry);
+        free(entry.text);
     }
     entries->count = kept;
     grep->match_count += kept;
@@ -102,7 +97,7 @@ static uint64_t searched_count(const struct fl__grep *grep)
 
 static bool is_complete(const struct fl__grep *grep)
 {
-    return grep->unsearched_count == 0 && !grep->is_shallow && !grep->may_lack_entries;
+    return grep->unsearched_count == 0 && !grep->may_lack_entries;
 }
 
 static void print_gaps(const struct fl__grep *grep)
@@ -132,9 +127,6 @@ void fl__grep_print_result(const struct fl__grep *grep)
         printf("\"%s\" was not found, but the search of entries %" PRIu64 " to %" PRIu64 " is incomplete.\n",
                grep->text, grep->first, grep->last);
     print_gaps(grep);
-    if (grep->is_shallow)
-        printf("Not searched: the ends of long entries and arguments. This node runs an older\n"
-               "version, which returns only their beginnings. Stop it, and search its directory.\n");
     if (grep->may_lack_entries)
         printf("Not searched: any entries that these files lack, for the reason above.\n");
 }
@@ -145,7 +137,7 @@ void fl__grep_add_json(const struct fl__grep *grep, cJSON *json)
     cJSON_AddBoolToObject(search, "complete", is_complete(grep));
     fl__json_add_integer(search, "searched", searched_count(grep));
     fl__json_add_integer(search, "unsearched", grep->unsearched_count);
-    cJSON_AddBoolToObject(search, "only_beginnings", grep->is_shallow);
+    cJSON_AddFalseToObject(search, "only_beginnings"); /* A released field is never removed. */
     cJSON *gaps = cJSON_AddArrayToObject(search, "gaps");
     for (unsigned k = 0; k < grep->gap_count; k++) {
         cJSON *gap = fl__json_add_element(gaps);

@@ -25,7 +25,6 @@ struct fl__grep {
     uint64_t unsearched_count; /* The entries in all gaps. */
     struct fl__grep_gap gaps[FL__GREP_GAPS_MAX];
     unsigned gap_count;    /* Later gaps are only counted. */
-    bool is_shallow;       /* The node is too old to search, so only its descriptions were searched. */
     bool may_lack_entries; /* The source is damaged, and may have had entries outside the range. */
 };
 

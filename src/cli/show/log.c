@@ -73,14 +73,8 @@ static fl_index end_of_piece(const struct listing *listing, fl_index first, fl_i
 static bool ask_node(const struct listing *listing, fl_index first, struct fl__entries *out,
                      char problem[FL__PROBLEM_SIZE])
 {
-    struct fl__grep *grep = listing->grep;
-    if (grep != NULL && !grep->is_shallow) {
-        const enum fl__node_search result =
-            fl__entries_search(listing->asker, listing->view, first, listing->last, grep->text, out, problem);
-        if (result != FL__NODE_CANNOT_SEARCH)
-            return result == FL__NODE_SEARCHED;
-        grep->is_shallow = true;
-    }
+    if (listing->grep != NULL)
+        return fl__entries_search(listing->asker, listing->view, first, listing->last, listing->grep->text, out, problem);
     return fl__entries_get(listing->asker, listing->view, first, end_of_piece(listing, first, PIECE), out,
                            problem);
 }

@@ -18,7 +18,6 @@
 #include "cli/query/disk_fault.h"
 #include "cli/query/embedded.h"
 #include "cli/query/member_wait.h"
-#include "cli/query/older_status.h"
 #include "cli/query/progress.h"
 #include "cli/query/refusal.h"
 #include "cli/query/succession.h"
@@ -600,26 +599,6 @@ static void print_lease(const struct fl__survey *survey, const char *program, co
                 options);
 }
 
-/* The leader holds no writes back for a follower that reports no apply window, so `healthy` does not show
- * that any follower keeps up. */
-static void print_unmeasured_followers(const struct fl__survey *survey, FILE *out)
-{
-    const struct fl__view *leader = fl__survey_leading(survey);
-    char names[FL_MEMBERS_MAX * (FL_NAME_MAX + 2)] = "";
-    if (leader == NULL || fl__older_status_lacks_back_pressure(leader))
-        return;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        const bool is_follower = view->voter && view->is_up && !fl__survey_is_gone(survey, view);
-        if (is_follower && fl__older_status_lacks_back_pressure(view))
-            fl__text_append(names, sizeof names, ", ", "%s", view->name);
-    }
-    if (names[0] != '\0')
-        fprintf(out,
-                "  %s: the speed of applying writes is unknown before version 0.11.0, so the leader assumes "
-                "that it is enough\n",
-                names);
-}
-
 /* The verdict is about the members. Through a tunnel or a relay, the command sees nothing of the clients. */
 static void print_unchecked_leader(const struct fl__survey *survey, FILE *out)
 {
@@ -700,7 +679,6 @@ void fl__status_notes(const struct fl__survey *survey, const char *options, FILE
     fl__succession_print(survey, out);
     print_reasons(survey, out);
     print_unchecked_leader(survey, out);
-    print_unmeasured_followers(survey, out);
     print_machines(survey, out);
     print_refusals(survey, out);
     fl__status_findings(survey, program, options, noted, out);

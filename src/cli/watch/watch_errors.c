@@ -7,7 +7,6 @@
 #include "cli/common/message.h"
 #include "cli/common/settings.h"
 #include "cli/watch/watch_copy.h"
-#include "keyspace/entry/levels.h"
 
 #include <string.h>
 
@@ -116,16 +115,6 @@ enum fl__watch_step fl__watch_say_refused(struct fl__watch_feed *feed, const cha
     return fl__watch_link_end(&feed->link, FL__EXIT_REFUSED);
 }
 
-static void say_old_cluster(const struct fl__watch_feed *feed, const struct wording *words)
-{
-    fl__say_error(FL__CODE_NO_FEED, "this cluster has no change feeds yet");
-    if (feed->link.route.level > 0)
-        fl__say_fact("now", "the cluster is at level %llu", (unsigned long long)feed->link.route.level);
-    fl__say_fact("want", "level %d, which Fairlead 0.3.0 introduced", FL__FEEDS_LEVEL);
-    fl__say_fact("do", "upgrade all nodes. This shows what is missing: fairlead upgrade check%s",
-                 words->cluster);
-}
-
 static void say_missing(const struct fl__watch_feed *feed, const struct wording *words, bool is_taken)
 {
     const unsigned database = (unsigned)fl__settings_number(feed->link.settings, "database");
@@ -142,9 +131,6 @@ static void say_missing(const struct fl__watch_feed *feed, const struct wording 
     } else {
         fl__say_error(FL__CODE_NO_FEED, "database %u has no feed %s", database, words->name);
     }
-    if (feed->link.route.level == 0)
-        fl__say_fact("more", "feeds need a cluster at level %d; this user may not ask for the level",
-                     FL__FEEDS_LEVEL);
     fl__say_fact("do", "%s the feeds of this database: fairlead cli%s FEED LIST",
                  feed->link.route.asker.user != NULL ? "as an administrator, list" : "list", words->admin);
     fl__say_fact("", "or create one%s: fairlead cli%s FEED CREATE %s PREFIX %s VALUES",
@@ -158,16 +144,11 @@ enum fl__watch_step fl__watch_say_no_feed(struct fl__watch_feed *feed)
     struct fl__watch_link *link = &feed->link;
     const enum fl__cause cause = fl__watch_link_error(link);
     const bool is_taken = cause == FL__CAUSE_WRONGTYPE || cause == FL__CAUSE_NONE;
-    const bool lacks_streams =
-        cause == FL__CAUSE_UNKNOWN_COMMAND || link->route.talk.problem.code == FL__REPLY_NOT_BEFORE_UPGRADE;
     make_wording(feed, &words);
     if (link->route.is_foreign) {
         fl__say_error(FL__CODE_NO_FEED, "%s is not a Fairlead node, and has no change feeds",
                       link->route.label);
         fl__say_fact("do", "name a node of a Fairlead cluster: --node HOST:PORT");
-    } else if (lacks_streams ||
-               (link->route.level > 0 && link->route.level < FL__FEEDS_LEVEL && feed->prefix == NULL)) {
-        say_old_cluster(feed, &words);
     } else if (cause == FL__CAUSE_NO_KEY || is_taken) {
         say_missing(feed, &words, is_taken);
     } else {
