@@ -64,6 +64,7 @@ const en = {
   'verdict.leaderless': 'no leader ({0})',
   'verdict.electing': 'electing a leader… ({0})',
   'verdict.unknown': 'unknown',
+  'verdict.too-old': 'unknown: the version of {0} is too old; see fairlead explain FL1073',
   'verdict.lost': 'connection lost: this is the last that was seen; trying again',
   'verdict.broken': 'Safety is broken: {0}',
 
@@ -72,6 +73,7 @@ const en = {
   'role.precandidate': 'pre-candidate',
   'role.follower': 'follower',
   'role.down': 'down',
+  'role.too-old': 'too old',
   'role.witness': 'witness',
   'role.witness-leads': 'witness, leads',
   'role.witness-down': 'witness, down',
@@ -437,6 +439,7 @@ const zh = {
   'verdict.leaderless': '没有领导者（{0}）',
   'verdict.electing': '正在选举领导者……（{0}）',
   'verdict.unknown': '未知',
+  'verdict.too-old': '未知：{0} 的版本过旧；参见 fairlead explain FL1073',
   'verdict.lost': '连接中断：这是最后看到的状态；正在重试',
   'verdict.broken': '安全性被破坏：{0}',
 
@@ -445,6 +448,7 @@ const zh = {
   'role.precandidate': '预候选人',
   'role.follower': '跟随者',
   'role.down': '宕机',
+  'role.too-old': '版本过旧',
   'role.witness': '见证者',
   'role.witness-leads': '见证者，正在领导',
   'role.witness-down': '见证者，宕机',

@@ -93,6 +93,14 @@ void fl__problem_of_error(struct fl__problem *problem, const char *error)
     problem->code = code;
 }
 
+bool fl__problem_of_version(struct fl__problem *problem, const char *version)
+{
+    if (version[0] == '\0' || strverscmp(version, FL__OLDEST_VERSION) >= 0)
+        return false;
+    fl__problem_set(problem, FL__CAUSE_TOO_OLD, "it runs version %s, which is too old", version);
+    return true;
+}
+
 const char *fl__problem_reply(const struct fl__problem *problem)
 {
     return problem->text + (strncmp(problem->text, REPLIED, strlen(REPLIED)) == 0 ? strlen(REPLIED) : 0);

@@ -7,7 +7,8 @@
 
 #include "tls/tls.h"
 
-#define FL__PROBLEM_SIZE 640 /* Room for an error's text, and for an address. */
+#define FL__PROBLEM_SIZE 640        /* Room for an error's text, and for an address. */
+#define FL__OLDEST_VERSION "0.11.0" /* The previous release. This one talks to no older node. */
 
 enum fl__cause {
     FL__CAUSE_NONE,
@@ -28,6 +29,7 @@ enum fl__cause {
     FL__CAUSE_OTHER_CLUSTER, /* It comes from a node of another cluster, */
     FL__CAUSE_OTHER_NODE,    /* or from another member than was meant. */
     FL__CAUSE_MANY_GROUPS,   /* It is the summary of a process with many groups, and not a node's status. */
+    FL__CAUSE_TOO_OLD,       /* It comes from a version before FL__OLDEST_VERSION. */
 
     /* The reply is an error. */
     FL__CAUSE_ERROR, /* None of the following. */
@@ -76,6 +78,8 @@ void fl__problem_clear(struct fl__problem *problem);
 enum fl__cause fl__cause_of(const char *error);
 /* Classifies an error reply, given without its '-'. The text becomes "it replied: " and the error. */
 void fl__problem_of_error(struct fl__problem *problem, const char *error);
+/* Whether a node that reports this version is too old. If so, the problem says that. */
+bool fl__problem_of_version(struct fl__problem *problem, const char *version);
 /* The error reply that the problem was made of; for other problems, the whole text. */
 const char *fl__problem_reply(const struct fl__problem *problem);
 /* The address to which MOVED or a drained node sends the client. False: the problem names none. */

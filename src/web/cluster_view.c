@@ -26,6 +26,7 @@
  *   problem           Only if not `up`: why its answer cannot be used. Empty if it has not been asked yet.
  *   unknown           True if there is no last known value. Only `name`, `up` and `problem` then say anything
  *                     about the node, and the other fields are placeholders. Otherwise it is absent.
+ *   too_old           The version of a node before 0.11.0, which is `unknown` in all else. Otherwise absent.
  *   role              leader, candidate, precandidate, follower or down.
  *   witness           True if it has no state, so that `applied`, memory and clients mean nothing; else
  *                     absent.
@@ -95,6 +96,7 @@ struct seen {
     bool is_up, is_witness;
     char *view; /* As it came, or as made for one that is down; from malloc. NULL: nothing is known. */
     char problem[PROBLEM_SIZE]; /* Of one that is down: why. */
+    char too_old[24];           /* Its version, if that is why; else empty. */
     fl_index last;
     char boot[17];
     uint64_t next; /* Its next event; 0: the newest ones are wanted. */
@@ -186,9 +188,27 @@ static void take_events(struct fl__cluster_view *cluster, struct seen *seen, con
     seen->next = answer->next;
 }
 
+/* Nothing that such a member says is shown, except for its version. False: it is not too old. */
+static bool take_too_old(struct fl__cluster_view *cluster, struct seen *seen, const cJSON *json)
+{
+    struct fl__problem problem;
+    if (!fl__problem_of_version(&problem, fl__json_string(json, "version")))
+        return false;
+    fl__cluster_view_lost(cluster, seen->name, problem.text);
+    fl__json_copy_string(json, "version", seen->too_old, sizeof seen->too_old);
+    free(seen->view);
+    seen->view = NULL;
+    seen->next = 0;
+    return true;
+}
+
 static bool take_view(struct fl__cluster_view *cluster, struct seen *seen, const char *text)
 {
     cJSON *json = fl__validate_view(text, seen->name);
+    if (take_too_old(cluster, seen, json)) {
+        cJSON_Delete(json);
+        return true;
+    }
     char *view = json != NULL ? strdup(text) : NULL;
     if (view == NULL) {
         cJSON_Delete(json);
@@ -198,6 +218,7 @@ static bool take_view(struct fl__cluster_view *cluster, struct seen *seen, const
     cluster->is_sampled = cluster->is_sampled || (seen->is_up && first > seen->last + 1);
     cluster->has_changed = true;
     seen->is_up = true;
+    seen->too_old[0] = '\0';
     seen->last = fl__json_integer(json, "last");
     fl_index commit = fl__json_integer(json, "commit");
     if (commit > cluster->committed)
@@ -228,7 +249,8 @@ bool fl__cluster_view_take(struct fl__cluster_view *cluster, const char *name, c
         renew_view(seen, answer->view);
     else if (!take_view(cluster, seen, answer->view))
         return false;
-    take_events(cluster, seen, answer);
+    if (seen->is_up)
+        take_events(cluster, seen, answer);
     return true;
 }
 
@@ -263,6 +285,7 @@ void fl__cluster_view_lost(struct fl__cluster_view *cluster, const char *name, c
     if (seen == NULL || (!seen->is_up && strcmp(seen->problem, problem) == 0))
         return;
     memcpy(seen->problem, problem, sizeof problem);
+    seen->too_old[0] = '\0';
     cluster->has_changed = true;
     if (!seen->is_up)
         return;
@@ -289,6 +312,10 @@ static void write_unknown(struct fl__reply *out, const struct seen *seen)
         seen->name);
     if (seen->is_witness)
         fl__reply_print(out, ",\"witness\":true");
+    if (seen->too_old[0] != '\0') {
+        fl__reply_print(out, ",\"too_old\":");
+        fl__json_text(out, seen->too_old);
+    }
     fl__reply_print(out, ",\"last\":0,\"durable\":0,\"commit\":0,\"applied\":0,\"first\":1,\"log\":[],"
                          "\"election_us\":-1,\"timeout_us\":-1,\"disk\":\"fast\",\"writes\":0,\"peers\":[]");
     fl__reply_print(out, ",\"counters\":{\"committed\":0,\"syncs\":0,\"sync_us\":0,\"commits\":0,"

@@ -154,7 +154,7 @@ static bool has_peers(const cJSON *peers)
 static bool has_vitals(const cJSON *view)
 {
     static const struct field fields[] = {
-        {"memory_max", FL__JSON_NUMBER, false},    {"disk_max", FL__JSON_NUMBER, false},
+        {"memory_max", FL__JSON_NUMBER, false},   {"disk_max", FL__JSON_NUMBER, false},
         {"writes", FL__JSON_NUMBER, true},        {"writes_p50_us", FL__JSON_NUMBER, true},
         {"writes_p99_us", FL__JSON_NUMBER, true}, {"reads", FL__JSON_NUMBER, true},
         {"reads_p50_us", FL__JSON_NUMBER, true},  {"reads_p99_us", FL__JSON_NUMBER, true},

@@ -127,8 +127,8 @@ async function tooManyMembers(site) {
 
 async function upgrade(site) {
   for (const name of site.asked) {
-    site.fault(name, 'level', 2); // Members can change from level 3 on.
-    site.fault(name, 'version', '0.0.1');
+    site.fault(name, 'level', 18);
+    site.fault(name, 'version', '0.11.0');
   }
   await site.found();
   const renew = async (name) => {
@@ -137,24 +137,26 @@ async function upgrade(site) {
     await site.healthy();
   };
   await renew('n3');
-  await site.finding(4009, /n1: 0\.0\.1[^]*upgrade the older nodes/);
+  await site.finding(4009, /n1: 0\.11\.0[^]*upgrade the older nodes/);
   await site.expect(0, /n1/, 'leader', 'move', 'n1');
-  await site.finding(4019, /uses level 2, and n3 knows/);
+  await site.finding(4019, /uses level 18, and n3 knows/);
   const old = /n1 runs an older version[^]*n2 runs an older version/;
   await site.paste(await site.expect(0, /an upgrade is not complete/, 'status'), 'upgrade check', { code: 1 });
   await site.expect(1, old, 'upgrade', 'check');
   const unfinished = await site.expect(1, old, 'upgrade', 'finish');
   const json = await site.json('upgrade', 'check');
-  assert.deepEqual([json.state, json.level, json.old], ['waiting', 2, ['n1', 'n2']]);
-  const refusal = await site.expect(1, /FL2012/, 'member', 'remove', 'n3', '--force');
+  assert.deepEqual([json.state, json.level, json.old], ['waiting', 18, ['n1', 'n2']]);
   await renew('n2');
   await renew('n1');
-  assert.match(await site.paste(refusal, 'upgrade check'), /all members know level/);
+  await site.expect(0, /all members know level/, 'upgrade', 'check');
   assert.equal((await site.json('upgrade', 'check')).state, 'ready');
-  await site.paste(await site.paste(await site.finding(4019, /uses level 2/), 'upgrade check'), 'upgrade finish');
+  await site.paste(await site.paste(await site.finding(4019, /uses level 18/), 'upgrade check'), 'upgrade finish');
   await site.paste(unfinished, 'upgrade finish');
   assert.equal((await site.json('upgrade', 'check')).state, 'complete');
   await site.healthy(4009, 4019);
+  site.fault('n4', 'level', 18);
+  await site.join('n4');
+  await site.paste(await site.expect(1, /FL2012/, 'member', 'add', 'n4', site.peer('n4')), 'upgrade check');
 }
 
 async function buildsDiffer(site) {

@@ -37,7 +37,7 @@ static inline void make_node(struct fl__exam *exam, unsigned k, unsigned count)
     snprintf(view->peer, sizeof view->peer, "10.0.0.%u:7601", k + 1);
     snprintf(view->role, sizeof view->role, "%s", k == 0 ? "leader" : "follower");
     snprintf(view->leader, sizeof view->leader, "n1");
-    snprintf(view->version, sizeof view->version, "0.1.0");
+    snprintf(view->version, sizeof view->version, "0.12.0");
     view->vitals = (struct fl__vitals){.known = true,
                                        .wall_us = NOW,
                                        .heard_us = NOW,
@@ -79,6 +79,12 @@ static inline void silence(struct fl__exam *exam, unsigned k)
     fl__problem_set(&view->problem, FL__CAUSE_NOT_LISTENING, "nothing listens there");
     for (unsigned other = 0; other < exam->survey.count; other++)
         exam->survey.views[other].vitals.reaches &= ~((uint32_t)1 << k);
+}
+
+/* The node's status lists these faults. Its flags are left to the test. */
+static inline void list_faults(struct fl__view *view, uint64_t faults)
+{
+    fl__faults_print(faults, view->fault_words);
 }
 
 static struct fl__findings findings;

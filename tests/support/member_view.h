@@ -9,7 +9,9 @@
     "\"paused\":false,\"voter\":true,\"vote\":\"\",\"leader\":\"\",\"damage\":\"\",\"durable\":1,"           \
     "\"applied\":1,\"election_us\":-1,\"timeout_us\":-1,\"disk\":\"fast\",\"writes\":0,\"counters\":"        \
     "{\"committed\":0,\"syncs\":0,\"sync_us\":0,\"commits\":0,\"commit_us\":0,\"clients\":0,\"memory\":0,"   \
-    "\"disk\":0}"
+    "\"disk\":0},\"version\":\"0.11.0\",\"web\":\"\",\"https\":false,\"uptime_us\":1,\"compacted\":0,"       \
+    "\"snapshot\":0,\"snapshot_size\":0,\"jobs\":[],\"drained\":false,"                                      \
+    "\"vitals\":{\"memory_max\":0,\"disk_max\":0}"
 #define MEMBER_ALL MEMBER_STATE "," MEMBER_REST
 
 #endif

@@ -67,10 +67,10 @@ static void answer_log(const struct played *node, unsigned first, unsigned last,
     unsigned cut = first <= node->compacted ? end < node->compacted ? end : node->compacted : 0;
     fprintf(out, "*%u\r\n", end < first ? 0 : cut > 0 ? end - cut + 1 : end - first + 1);
     if (cut > 0)
-        fprintf(out, "*6\r\n:%u\r\n:%c\r\n$8\r\nsnapshot\r\n:1\r\n:1\r\n$8\r\n(%u to %u)\r\n", cut,
+        fprintf(out, "*7\r\n:%u\r\n:%c\r\n$8\r\nsnapshot\r\n:1\r\n:1\r\n$8\r\n(%u to %u)\r\n:0\r\n", cut,
                 node->terms[cut - 1], first, cut);
     for (unsigned i = cut > 0 ? cut + 1 : first; i <= end; i++)
-        fprintf(out, "*6\r\n:%u\r\n:%c\r\n$7\r\ncommand\r\n:%d\r\n:1\r\n$7\r\nSET a b\r\n", i,
+        fprintf(out, "*7\r\n:%u\r\n:%c\r\n$7\r\ncommand\r\n:%d\r\n:1\r\n$7\r\nSET a b\r\n:0\r\n", i,
                 node->terms[i - 1], i <= node->commit);
 }
 
@@ -124,8 +124,6 @@ static void answer(struct played *node, int connection)
         answer_member(node, request, out);
     else if (strstr(request, "STATUS") != NULL)
         answer_status(node, out);
-    else if (log != NULL && strstr(log, "MATCH\r\n") != NULL) /* As 0.10.0 answers. */
-        fprintf(out, "-ERR wrong number of arguments for 'fairlead|log' command\r\n");
     else if (log != NULL && sscanf(log, "LOG\r\n$%*u\r\n%u\r\n$%*u\r\n%u\r\n", &first, &last) == 2)
         answer_log(node, first, last, out);
     else if (strstr(request, "EVENTS") != NULL)

@@ -7,8 +7,6 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-#define PLAYED_TOO_OLD                                                                                       \
-    "-ERR unknown subcommand 'MEMBER'. Try FAIRLEAD HELP." /* A `member` that is an error. */
 #define PLAYED_ID "617f64a359b8b6ce1b4ce04e17d15a67"
 
 struct played {

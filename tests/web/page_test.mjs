@@ -259,6 +259,11 @@ test('an entry is committed where its term is that of the committed entry', () =
   );
 });
 
+test('with a node that is too old, the health is unknown', () => {
+  const nodes = VIEW.nodes.map((one, k) => (k > 0 ? { ...one, up: false, unknown: true, too_old: '0.10.0' } : one));
+  assert.equal(judge({ ...VIEW, nodes }).health, 'unknown');
+});
+
 test('what is older than the entries that are told is not called missing', () => {
   const nodes = [
     node('A', [4, 4], { first: 9, last: 10, commit: 9 }),

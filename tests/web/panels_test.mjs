@@ -373,7 +373,7 @@ test('a key that has expired on the node that is ahead does not differ', () => {
   assert.deepEqual(statesOf(tableOf(live(there, gone), 10)), { a: ['same', 'differs'] });
 });
 
-test('a node of an older version tells no keys, and keeps no others from being shown', () => {
+test('a node whose keys are withheld keeps no others from being shown', () => {
   const old = node('n2', [], { first: 1, last: 20, applied: 20, log: [[1, 'c', 'SET a 1']] });
   assert.equal(valuesOf(old, true), null);
   assert.deepEqual(statesOf(tableOf(live(telling('n1', 20, { a: [9, 'string', 1, '1'] }), old), 10)), {
@@ -465,7 +465,7 @@ test('a snapshot that one node gives and another gets is told once', () => {
   const get = { ...give, kind: 'get', peer: 'n1' };
   const nodes = [
     { name: 'n1', up: true, jobs: [give] },
-    { name: 'n2', up: true }, // Of an older version.
+    { name: 'n2', up: true }, // As in a playground.
     { name: 'n3', up: true, jobs: [get] },
   ];
   assert.deepEqual(savesOf({ nodes }), [{ ...get, node: 'n3' }]);

@@ -63,7 +63,7 @@ test('the rate of now is of all nodes that are up, its times those of the slowes
   const rate = { per_second: 105, p50_us: 30, p99_us: 90, slowest: 'n2' };
   assert.deepEqual(rateOf(view(nodes), 'writes'), rate);
   assert.equal(rateOf(view(nodes), 'reads'), null);
-  assert.equal(rateOf(view([node('n1', [])]), 'writes'), null); // Of an older version.
+  assert.equal(rateOf(view([node('n1', [])]), 'writes'), null); // As in a playground.
 });
 
 test('how far a node lags is not known while its leader has not heard of its log', () => {

@@ -13,7 +13,7 @@ const ENTRIES_MAX = 200; // The newest ones.
 function factsOf(page, node) {
   const { view } = page;
   const none = page.t('inspector.none');
-  const role = page.t(`inspector.role.${node.paused ? 'paused' : node.role}`);
+  const role = page.t(node.too_old ? 'role.too-old' : `inspector.role.${node.paused ? 'paused' : node.role}`);
   const hasClients = view.live && node.up && !node.witness;
   const presence = [
     { label: 'role', value: node.witness ? page.t('inspector.role.witness', role) : role },

@@ -382,6 +382,7 @@ export function roleOf(node) {
 
 // The name of the string for a node's role. Whether a witness follows or stands for election matters little.
 export function roleKeyOf(node) {
+  if (node.too_old) return 'role.too-old';
   const role = roleOf(node);
   if (!node.witness) return `role.${role}`;
   return { leader: 'role.witness-leads', down: 'role.witness-down' }[role] ?? 'role.witness';

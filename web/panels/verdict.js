@@ -115,7 +115,7 @@ export function judge(view, age_us = 0) {
   const isFounded = !view.live || living.length === 0 || view.nodes.some((node) => node.founded);
   const patience_us = view.live && !leader ? patienceOf(view, up < needs ? [] : living) - age_us : 0;
   let health = 'healthy';
-  if (voters.length === 0) health = 'unknown';
+  if (voters.length === 0 || tooOldOf(view)) health = 'unknown';
   else if (!isFounded) health = 'starting';
   else if (up < needs) health = patience_us > 0 ? 'starting' : 'unavailable';
   else if (!leader && view.live) health = patience_us > 0 ? 'electing' : 'unavailable';
@@ -172,6 +172,11 @@ function faultsOf({ nodes }) {
   return [...faults].map((fault) => `${namesWith(fault)}: ${fault}`).join('; ');
 }
 
+// The nodes of which only the version is known, as in 'n2 (0.10.0)'. They may serve, so they do not count as down.
+function tooOldOf({ nodes }) {
+  return nodes.filter((node) => node.too_old).map(({ name, too_old }) => `${name} (${too_old})`).join(', ');
+}
+
 // The listed nodes that have not joined, in a node's words. Each node has its own list, so any living node may say so.
 function notJoinedOf({ nodes }) {
   return nodes.filter(isLiving).map(({ health }) => /; (.* not joined)$/.exec(health ?? '')?.[1]).find(Boolean) ?? '';
@@ -185,6 +190,7 @@ export function causeOf(view) {
 }
 
 function sentence(page, { health, up, parted, voters, needs, tolerates, leader }) {
+  if (tooOldOf(page.view)) return page.t('verdict.too-old', tooOldOf(page.view));
   const count = page.t(!parted ? 'verdict.up' : leader ? 'verdict.reach-leader' : 'verdict.reach-others', up, voters);
   if (health === 'unavailable' && leader && up >= needs) return page.t('verdict.no-data', count);
   if (health === 'unavailable') return page.t(up < needs ? 'verdict.no-quorum' : 'verdict.no-leader', count, needs);

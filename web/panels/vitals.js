@@ -75,6 +75,7 @@ function fullness(page, used, max, isKnown, isCache = false) {
 }
 
 function aboutNode(page, node) {
+  if (node.too_old) return `${page.t(roleKeyOf(node))} · ${node.too_old}`;
   if (!node.up && !node.problem) return page.t(roleKeyOf(node));
   if (!node.up) return (node.witness ? `${page.t('role.witness')} · ` : '') + page.t('live.down', node.problem);
   const age_us = Math.max(0, (page.following ? page.source.wall_us : page.view.wall_us) - page.view.wall_us);

@@ -232,8 +232,7 @@ static int say_not_taken(const struct job *job)
         fl__say_fact("do", "run this command as the user who runs the node (uid %u), or as root",
                      (unsigned)job->identity.st_uid);
     else
-        fl__say_fact("do",
-                     "start the nodes (that needs no login), and run this command again");
+        fl__say_fact("do", "start the nodes (that needs no login), and run this command again");
     return FL__EXIT_UNREACHABLE;
 }
 

@@ -340,7 +340,8 @@ static void explain_skip(const struct skipping *skipping)
             "         if its client got a reply, that write is lost, and later ones may have other results\n");
     else
         printf("  risk   no node is known to have applied it%s\n",
-               entry->is_current || is_replica ? "" : ". If version 0.1.0 wrote it, there is no record of that");
+               entry->is_current || is_replica ? ""
+                                               : ". If version 0.1.0 wrote it, there is no record of that");
 }
 
 /* The leader may be new, or about to change. */

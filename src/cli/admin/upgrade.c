@@ -5,7 +5,8 @@
  *     state        "complete", "ready" (all members know a higher level), "waiting" (for the members in
  *                  `old`)
  *     level        the one in use; level_known: the highest that a member knows
- *     old          the names of the members that do not know that one, or whose version nobody knows
+ *     old          the names of the members that know no higher level than the one in use, or whose
+ *                  version nobody knows
  *     members      array: name, up, answers (as in `status`), version, level_known;
  *                  what is not known is null */
 #include "cli/common/advice.h"
@@ -38,11 +39,12 @@ static uint64_t highest_level(const struct fl__survey *survey)
     return highest;
 }
 
+/* The member keeps the cluster at its level. A member that knows a higher level does not, even if others know
+ * more: a leader of 0.11.0 below level 18 must get there while its followers know level 19. */
 static bool is_old(const struct fl__survey *survey, const struct fl__view *view)
 {
-    const uint64_t highest = highest_level(survey);
-    return !fl__survey_is_gone(survey, view) && level_known(view) < highest &&
-           fl__survey_leader(survey)->level < highest;
+    const uint64_t level = fl__survey_leader(survey)->level;
+    return !fl__survey_is_gone(survey, view) && level_known(view) <= level && level < highest_level(survey);
 }
 
 static unsigned count_old(const struct fl__survey *survey)

@@ -124,8 +124,7 @@ static int await(struct waiting *waiting)
         if ((counts[OPEN] == 0 && counts[DONE] + counts[FAILED] > 0) ||
             (idle > PATIENCE_US + extension && idle > timeout))
             break;
-        if (counts[OPEN] == 0 ||
-            (waiting->requests < REQUESTS_MAX && waiting->has_new_term)) {
+        if (counts[OPEN] == 0 || (waiting->requests < REQUESTS_MAX && waiting->has_new_term)) {
             fl__progress_end(&progress);
             code = waiting->requests < REQUESTS_MAX ? request(waiting) : FL__EXIT_NO_QUORUM;
             moved_at = fl__now();

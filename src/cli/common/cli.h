@@ -87,6 +87,7 @@ enum fl__cli_code {
     FL__CODE_GROUP = 1070,          /* --group is missing, is wrong, or does not apply. */
     FL__CODE_NOT_RESTORABLE = 1071, /* A directory cannot bring back the state that was asked for. */
     FL__CODE_NOT_FOLLOWED = 1072,   /* An archive cannot be continued. */
+    FL__CODE_TOO_OLD = 1073,        /* A node runs a version that this program does not talk to. */
     /* Why members were not changed. */
     FL__CODE_CHANGE_BUSY = 2001,        /* Another change is under way. */
     FL__CODE_CHANGE_NO_QUORUM = 2002,   /* No majority is connected. */

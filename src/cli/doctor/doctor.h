@@ -229,7 +229,7 @@ fl__cluster_rule fl__rules_builds_differ;
 fl__node_rule fl__rules_faults, fl__rules_faults_lag, fl__rules_sync_slow;
 fl__cluster_rule fl__rules_faults_back_pressure;
 /* Adds to the last finding what the fault forbids, and its remedy. */
-void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
+void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam,
                           const struct fl__fault_row *row);
 
 /* ------------------------------------------------------------- different histories (rules_log_mismatch.c) */

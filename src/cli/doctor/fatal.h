@@ -28,8 +28,8 @@ struct fl__fatal_entry {
     bool lacks_memory;                /* Memory has run out within it on a member. */
     bool is_difference; /* A member has stopped because its results differ from those that callers got. */
     bool is_tick;       /* It holds no command. */
-    bool is_current; /* It is known to be of the cluster's present level, and not from before an upgrade. */
-    bool has_standby;   /* Only the leader knows whether an earlier build has applied the entry there. */
+    bool is_current;  /* It is known to be of the cluster's present level, and not from before an upgrade. */
+    bool has_standby; /* Only the leader knows whether an earlier build has applied the entry there. */
 };
 
 void fl__fatal_entry_find(const struct fl__survey *survey, fl_index index, struct fl__fatal_entry *out);

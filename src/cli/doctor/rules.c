@@ -17,6 +17,7 @@
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
+#include "cli/query/too_old.h"
 #include "cli/query/wording.h"
 
 #include <string.h>
@@ -194,6 +195,20 @@ static void find_disagreement(const struct fl__exam *exam, const struct fl__view
                     view->leader[0] != '\0' ? view->leader : "unknown",
                     other_members ? ", and other members" : "");
     fl__causes_say(out, exam, view);
+}
+
+static void find_too_old(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
+{
+    (void)exam;
+    if (!fl__view_is_too_old(view))
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_TOO_OLD, "%s runs version %s, which is too old", view->name,
+                    view->version);
+    fl__finding_say(out, "now",
+                    "its health is unknown: this program checks only version " FL__OLDEST_VERSION
+                    " and later");
+    fl__finding_say(out, "do", FL__UPGRADE_ROLLING);
+    fl__finding_say(out, "or", FL__UPGRADE_STOPPED);
 }
 
 static void find_versions(const struct fl__exam *exam, struct fl__findings *out)
@@ -500,6 +515,7 @@ static const struct {
     fl__node_rule *of_node;
 } rules[] = {
     {.of_node = fl__rules_log_mismatch},
+    {.of_node = find_too_old},
     {.of_cluster = fl__absence_silent},
     {.of_node = fl__rules_client_port},
     {.of_cluster = find_clocks},

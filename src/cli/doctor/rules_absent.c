@@ -13,6 +13,7 @@
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
+#include "cli/query/too_old.h"
 #include "cli/query/wording.h"
 
 #include <string.h>
@@ -220,7 +221,8 @@ static void say_silence(struct fl__findings *out, const struct fl__exam *exam, c
 
 static bool is_unchecked(const struct fl__view *view)
 {
-    return !view->answers && view->is_up && (view->address[0] != '\0' || view->is_witness) && !refuses(view);
+    return !view->answers && view->is_up && (view->address[0] != '\0' || view->is_witness) &&
+           !refuses(view) && !fl__view_is_too_old(view);
 }
 
 /* Whether the stranger seems to run on a directory from before a restore or a recovery. A cluster that has a
@@ -300,7 +302,7 @@ void fl__absence_silent(const struct fl__exam *exam, struct fl__findings *out)
         const bool is_unasked = view->address[0] == '\0' && (is_list_stale || is_connected);
         const bool is_full = fl__view_is_relayed(view) && refuses(view);
         if ((view->answers && !is_full) || is_unasked || is_unchecked(view) || fl__remedy_has_expired(view) ||
-            is_known_by_refusal(survey, view))
+            is_known_by_refusal(survey, view) || fl__view_is_too_old(view))
             continue;
         fl__finding_add(out, FL__PROBLEM, FL__CODE_SILENT, "%s does not answer%s", fl__view_name(view),
                         is_full ? " at its own address" : "");
@@ -553,6 +555,8 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
         (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0) ||
         (fl__survey_leader(survey) != NULL && fl__findings_include(out, FL__CODE_STANDS_BY, 0)))
         return;
+    if (fl__survey_leader(survey) != NULL && fl__view_has(fl__survey_leader(survey), FL__FAULT(BELOW_FLOOR)))
+        return; /* The leader's own finding has the cause, and no node or link is at fault. */
     const char *why = strchr(survey->verdict, ' ') + 1; /* Without its first word. */
     fl__finding_add(out, FL__PROBLEM, FL__CODE_UNAVAILABLE, "the cluster is unavailable: %s", why);
     for (unsigned i = 0; i < survey->count; i++) {

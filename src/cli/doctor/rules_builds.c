@@ -73,9 +73,9 @@ static void add_changed_build(const struct fl__view *view, struct fl__findings *
                     "%s runs a changed build, because its trial only reports", view->name);
     fl__finding_say(out, "now", "%s", view->verdict_detail);
     fl__finding_say(out, "do", "check the data: the build has run acknowledged writes again");
-        fl__finding_say(out, "",
-                        "to make a changed build stand by, remove the option `trial_only_reports` in C, "
-                        "or `stops_if_results_differ=False` in Python");
+    fl__finding_say(out, "",
+                    "to make a changed build stand by, remove the option `trial_only_reports` in C, "
+                    "or `stops_if_results_differ=False` in Python");
 }
 
 static void add_unproven_build(const struct fl__view *view, struct fl__findings *out)

@@ -73,7 +73,7 @@ void fl__rules_client_port(const struct fl__exam *exam, const struct fl__view *v
     if (leads)
         fl__finding_say(out, "then", "clients that follow the leader, as with Sentinel, get no service");
     if (has_fault)
-        fl__rules_faults_say(out, exam, view, row);
+        fl__rules_faults_say(out, exam, row);
     else
         fl__finding_say(out, "do", "%s", row->remedy);
     if (!is_seen_by_voters)

@@ -12,8 +12,7 @@ typedef unsigned long long ull;
 void fl__rules_disk_full(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__view *leader = fl__survey_leading(&exam->survey);
-    if (leader == NULL || leader->full_disks[0] == '\0' ||
-        fl__findings_include(out, FL__CODE_DISK_FULL, 0))
+    if (leader == NULL || leader->full_disks[0] == '\0' || fl__findings_include(out, FL__CODE_DISK_FULL, 0))
         return;
     fl__finding_add(out, FL__PROBLEM, FL__CODE_DISK_FULL, "%s", leader->full_disks);
     fl__finding_say(out, "do", "%s", fl__fault_row(FL__NODE_FAULT_DISK_FULL)->remedy);

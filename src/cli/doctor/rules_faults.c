@@ -53,7 +53,7 @@ static enum fl__fault_id find_first(const struct fl__view *view, uint32_t code)
     return id;
 }
 
-void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
+void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam,
                           const struct fl__fault_row *row)
 {
     const bool stops_serving = row->forbids & (FL__SERVE | FL__SERVE_BESIDE_FIT);
@@ -127,7 +127,7 @@ static void add_fault(const struct fl__exam *exam, const struct fl__view *view, 
         fl__absence_say_rejoin(out, exam, view, "", "if they are gone for good, stop the node, and ");
         return;
     }
-    fl__rules_faults_say(out, exam, view, row);
+    fl__rules_faults_say(out, exam, row);
     say_steps(out, exam, view, id);
 }
 
@@ -183,5 +183,5 @@ void fl__rules_faults_lag(const struct fl__exam *exam, const struct fl__view *vi
     if (!is_late || row == NULL || view->snapshot_failure[0] != '\0')
         fl__causes_say(out, exam, view);
     else if (!fl__causes_refer(out, out->subject))
-        fl__rules_faults_say(out, exam, view, row);
+        fl__rules_faults_say(out, exam, row);
 }

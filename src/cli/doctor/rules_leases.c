@@ -108,7 +108,8 @@ void fl__rules_leases_agree(const struct fl__exam *exam, struct fl__findings *ou
         report_missing_lease(exam, out);
     if (with == 0 || without == 0 || survey->leader >= survey->count)
         return;
-    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "only some voters have %s", FL__WORDING(survey, LEASES));
+    fl__finding_add(out, FL__WARNING, FL__CODE_LEASES, "only some voters have %s",
+                    FL__WORDING(survey, LEASES));
     say_voters_without(out, survey);
     fl__finding_say(out, "do", "restart these nodes one at a time, with: %s", FL__WORDING(survey, LEASES));
     fl__finding_say(out, "or", "restart the other voters without it");

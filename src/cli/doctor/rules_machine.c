@@ -78,7 +78,7 @@ void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__vie
     if (view->results_count > 1)
         say_last_difference(view, out);
     if (view->is_in_doubt) {
-        fl__rules_faults_say(out, exam, view, fl__fault_row(FL__NODE_FAULT_IN_DOUBT));
+        fl__rules_faults_say(out, exam, fl__fault_row(FL__NODE_FAULT_IN_DOUBT));
         fl__finding_say(out, "", "if its program has changed, start a corrected one");
         return;
     }

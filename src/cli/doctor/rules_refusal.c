@@ -8,6 +8,7 @@
 #include "cli/query/refusal.h"
 #include "cli/query/remedy.h"
 #include "cli/query/survey.h"
+#include "cli/query/too_old.h"
 #include "cli/query/wording.h"
 
 #include <string.h>
@@ -182,8 +183,8 @@ static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, co
         fl__finding_say(out, "do", "run a data node in place of the witness");
         break;
     case FL_REFUSAL_VERSION:
-        fl__finding_say(out, "do",
-                        "start the older node with the version of the other one: docs/server/upgrades.md");
+        fl__finding_say(out, "do", FL__UPGRADE_ROLLING);
+        fl__finding_say(out, "or", FL__UPGRADE_STOPPED);
         break;
     case FL_REFUSAL_APPLICATION:
         fl__finding_say(out, "do",

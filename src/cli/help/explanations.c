@@ -286,6 +286,13 @@ static const struct fl_explanation pages[] = {
      "it was created again, or all its nodes got older copies of their disks.",
      "Remove the cause that the error names, and start the command again. It continues where it has stopped, or else "
      "begins again with a new backup. For a cluster with other entries, name a new directory."},
+    {FL__CODE_TOO_OLD, "error", "a node runs a version before 0.11.0",
+     "A release talks only to the previous release. Of an older node, this program shows the version, and nothing about its "
+     "health. The node may work well. Unless a newer node leads, the program does not act on the cluster.",
+     "An upgrade has left out version 0.11.0. Or only this program was upgraded, and not the nodes.",
+     "Either go back to the version that the others run, upgrade all nodes to 0.11.0 one at a time, run `fairlead upgrade "
+     "finish`, and then upgrade to this version; or stop all nodes, copy their directories, and start all with this "
+     "version. See docs/server/upgrades.md."},
     {FL__CODE_CHANGE_BUSY, "error", "another membership change is in progress",
      "The cluster makes one membership change at a time. This command changed nothing.",
      "A node was added or replaced a short while ago, and is still catching up; or another command is "

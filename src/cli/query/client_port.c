@@ -8,7 +8,8 @@
 bool fl__view_is_out_of_reach(const struct fl__view *view)
 {
     const bool was_tried = view->address[0] != '\0' && view->problem.cause != FL__CAUSE_NONE;
-    const bool has_reacted = fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS;
+    const bool has_reacted = fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS ||
+                             view->problem.cause == FL__CAUSE_TOO_OLD;
     const bool answers_directly = view->answers && !fl__view_is_relayed(view);
     return view->is_up && was_tried && !has_reacted && !answers_directly;
 }

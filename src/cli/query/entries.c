@@ -97,7 +97,8 @@ bool fl__entries_get(const struct fl__asker *asker, const struct fl__view *view,
 }
 
 bool fl__entries_search(const struct fl__asker *asker, const struct fl__view *view, fl_index first,
-                        fl_index last, const char *text, struct fl__entries *out, char problem[FL__PROBLEM_SIZE])
+                        fl_index last, const char *text, struct fl__entries *out,
+                        char problem[FL__PROBLEM_SIZE])
 {
     *out = (struct fl__entries){.reached = first - 1};
     if (ask_once(asker, view, last, text, out, problem))

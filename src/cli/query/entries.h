@@ -35,9 +35,9 @@ bool fl__entries_get(const struct fl__asker *asker, const struct fl__view *view,
                      fl_index last, struct fl__entries *out, char problem[FL__PROBLEM_SIZE]);
 /* Lets the node search the beginning of [first, last] for the text. out->reached says how far it got.
  * False, with the reason in `problem`, if it does not say. */
-bool fl__entries_search(const struct fl__asker *asker, const struct fl__view *view,
-                                        fl_index first, fl_index last, const char *text,
-                                        struct fl__entries *out, char problem[FL__PROBLEM_SIZE]);
+bool fl__entries_search(const struct fl__asker *asker, const struct fl__view *view, fl_index first,
+                        fl_index last, const char *text, struct fl__entries *out,
+                        char problem[FL__PROBLEM_SIZE]);
 void fl__entries_release(struct fl__entries *entries);
 /* The command, or what an entry of Raft's own is for. */
 const char *fl__entries_text(const struct fl__told_entry *entry);

@@ -15,6 +15,7 @@
 #include "cli/query/request.h"
 #include "cli/query/status_reply.h"
 #include "cli/query/survey.h"
+#include "cli/query/too_old.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -199,7 +200,7 @@ static void explain(const struct fl__survey *survey, const struct fl__ask *ask, 
 static void explain_view(const struct fl__survey *survey, struct fl__view *view, const struct fl__ask *asks,
                          unsigned count)
 {
-    if (view->answers && !fl__view_is_relayed(view))
+    if ((view->answers && !fl__view_is_relayed(view)) || fl__view_is_too_old(view))
         return;
     if (view->is_witness) { /* A local cluster has an address for each node, but a witness listens at none. */
         view->address[0] = '\0';
@@ -333,8 +334,8 @@ static void ask_once(struct gathering *gathering, const char *address, bool is_o
 static bool lacks_answer(const struct fl__survey *survey, bool only_of_running)
 {
     for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        if (!view->is_witness && (!view->answers || has_namesakes_address(view)) &&
-            (view->is_up || !only_of_running))
+        if (!view->is_witness && !fl__view_is_too_old(view) &&
+            (!view->answers || has_namesakes_address(view)) && (view->is_up || !only_of_running))
             return true;
     return false;
 }

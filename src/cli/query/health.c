@@ -8,9 +8,9 @@
  *   degraded     a majority of the voters is up and one of them leads, but not all work, or the one that
  *                leads has no room for what is written, or states differ, or a member cannot save its state,
  *                or this command reaches the Redis ports of the followers, but not that of the leader,
- *                or a listed node has not joined
+ *                or a listed node has not joined, or a member is too old to be checked
  *   unavailable  nodes answer, but there is no majority of them, or none leads, or only witnesses work
- *   unknown      nobody answers */
+ *   unknown      nobody answers, or members are too old (too_old.h) and no other member leads */
 #include "base/tolerance.h"
 #include "cli/common/cli.h"
 #include "cli/common/value.h"
@@ -21,6 +21,7 @@
 #include "cli/query/status_reply.h"
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
+#include "cli/query/too_old.h"
 #include "cli/query/wording.h"
 
 #include <string.h>
@@ -180,7 +181,7 @@ static void explain_silence(struct fl__survey *survey)
         const struct fl__view *informant = fl__survey_informant(survey, i);
         if (!view->answers && view->problem.cause == FL__CAUSE_NONE)
             snprintf(view->problem.text, sizeof view->problem.text, "it has not answered yet");
-        if (view->answers || view->address[0] != '\0')
+        if (view->answers || view->address[0] != '\0' || fl__view_is_too_old(view))
             continue;
         struct fl__peer_refusal refusal;
         char text[FL__REFUSAL_TEXT_SIZE];
@@ -285,6 +286,7 @@ bool fl__view_has(const struct fl__view *view, uint64_t faults)
 enum condition {
     CATCHING_UP,
     STARTING,
+    BELOW_FLOOR,
     LAGGING,
     DAMAGED,
     STANDING_BY,
@@ -296,6 +298,7 @@ enum condition {
     SUCCEEDED,
     REFUSED,
     STOPPED,
+    TOO_OLD,
     WORKING
 };
 
@@ -307,6 +310,7 @@ static const struct {
     [CATCHING_UP] = {"catching up", NULL, true,
                      FL__FAULT(LOADING) | FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP) | FL__FAULT(REMOVED)},
     [STARTING] = {"starting", NULL, true, FL__FAULT(ON_TRIAL)},
+    [BELOW_FLOOR] = {"waiting for the upgrade", NULL, true, FL__FAULT(BELOW_FLOOR)},
     [LAGGING] = {"lagging", NULL, true,
                  FL__FAULT(LAGGING) | FL__FAULT(APPLIES_LATE) | FL__FAULT(READS_WAIT) |
                      FL__FAULT(PASSED_OVER)},
@@ -322,6 +326,7 @@ static const struct {
     [SUCCEEDED] = {"stopped by a successor", "has a successor", false, 0},
     [REFUSED] = {"refused", "refused", false, FL__FAULT(REFUSED)},
     [STOPPED] = {"stopped at an entry", "stopped", true, FL__FAULT(FATAL_ENTRY)},
+    [TOO_OLD] = {"too old", NULL, true, 0},
     [WORKING] = {NULL, NULL, true, 0},
 };
 
@@ -346,6 +351,8 @@ static enum condition own_condition(const struct fl__view *view)
 
 static enum condition condition_of(const struct fl__survey *survey, const struct fl__view *view)
 {
+    if (fl__view_is_too_old(view))
+        return TOO_OLD;
     if (!view->answers)
         return view->has_match && fl__survey_behind(survey, view) >= FL__FAR_BEHIND ? CATCHING_UP : WORKING;
     const enum condition own = fl__refusal_excludes(survey, view) ? REFUSED : own_condition(view);
@@ -418,11 +425,12 @@ static void count_voter(const struct fl__survey *survey, const struct fl__view *
                           : fl__problem_is_reply(&view->problem) || view->problem.cause == FL__CAUSE_TLS;
 }
 
-/* No data voter works, and the cause is in their state machines. */
+/* No data voter works, and the cause is in their state machines, or in the cluster's level. */
 static bool is_halted(const struct tally *tally)
 {
     const bool does_none_work = tally->in[WORKING] == tally->working_witnesses;
-    return does_none_work && tally->in[STOPPED] + tally->in[SUSPENDED] + tally->in[STANDING_BY] > 0;
+    return does_none_work &&
+           tally->in[STOPPED] + tally->in[SUSPENDED] + tally->in[STANDING_BY] + tally->in[BELOW_FLOOR] > 0;
 }
 
 /* Witnesses and drained nodes can have a quorum and a leader, but they answer no client. */
@@ -512,6 +520,9 @@ static void judge_serving(struct fl__survey *survey, const struct tally *tally, 
     if (not_joined_count > 0)
         fl__text_append(full, sizeof full, "", "%s %s not joined; ", not_joined,
                         not_joined_count == 1 ? "has" : "have");
+    char too_old[FL__TOO_OLD_NAMES_SIZE];
+    if (fl__too_old_names(survey, too_old) > 0)
+        fl__text_append(full, sizeof full, "", "the health of %s is unknown; ", too_old);
     bool is_whole = survey->up == survey->voters && full[0] == '\0' && tally->denying == 0;
     survey->health = is_whole ? FL__HEALTHY : FL__DEGRADED;
     snprintf(survey->verdict, sizeof survey->verdict, "%s: %s%u of %u up%s, %s",
@@ -550,6 +561,21 @@ static void judge_unavailable(struct fl__survey *survey, const struct tally *tal
     if (opening != NULL && is_new(survey))
         snprintf(survey->verdict, sizeof survey->verdict, "%s: %s is reading its log",
                  fl__health_word(survey->health), opening->name);
+}
+
+/* Members that are too old may have a quorum and a leader of their own. False: there are none, or another
+ * member is known to lead. */
+static bool judge_too_old(struct fl__survey *survey)
+{
+    char names[FL__TOO_OLD_NAMES_SIZE];
+    const struct fl__view *leader = fl__survey_leader_seen(survey);
+    const unsigned count = fl__too_old_names(survey, names);
+    if (count == 0 || (leader != NULL && !fl__view_is_too_old(leader)))
+        return false;
+    survey->health = FL__HEALTH_UNKNOWN;
+    snprintf(survey->verdict, sizeof survey->verdict,
+             "unknown: %.500s %s a version before " FL__OLDEST_VERSION, names, count == 1 ? "runs" : "run");
+    return true;
 }
 
 /* Only the sender of a database can know its size. */
@@ -606,6 +632,8 @@ void fl__survey_judge(struct fl__survey *survey)
     for (enum condition k = is_led ? CATCHING_UP : DAMAGED; k < WORKING; k++)
         append_count(extra, sizeof extra, k == FULL && names_disks ? 0 : tally.in[k], conditions[k].counted);
     append_count(extra, sizeof extra, tally.denying, "turning this command away");
+    if (judge_too_old(survey))
+        return;
     const bool can_serve = !is_halted(&tally) && !has_no_server(survey, &tally);
     if (is_led && survey->has_quorum && can_serve && !is_new(survey))
         judge_serving(survey, &tally, extra);

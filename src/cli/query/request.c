@@ -34,8 +34,8 @@ bool fl__request_has_same_way(const struct fl__ask *one, const struct fl__ask *o
 bool fl__request_needs_relay(const struct fl__view *view)
 {
     const enum fl__cause cause = view->problem.cause;
-    const bool refuses =
-        cause == FL__CAUSE_TLS || (fl__problem_is_reply(&view->problem) && cause != FL__CAUSE_MAXCLIENTS);
+    const bool refuses = cause == FL__CAUSE_TLS || cause == FL__CAUSE_TOO_OLD ||
+                         (fl__problem_is_reply(&view->problem) && cause != FL__CAUSE_MAXCLIENTS);
     return (!view->answers || fl__view_is_relayed(view)) && view->name[0] != '\0' && !refuses;
 }
 

@@ -220,6 +220,8 @@ static enum fl__read probe(struct fl__route *route, struct fl__talk *talk, const
     memcpy(heard->cluster_id, route->known.cluster_id, sizeof heard->cluster_id);
     if (!fl__survey_read(fl__text_at(&talk->answer, 0), heard, address))
         fl__problem_set(&talk->problem, FL__CAUSE_OTHER_CLUSTER, "a node of another cluster answers there");
+    else if (heard->views[0].problem.cause == FL__CAUSE_TOO_OLD) /* A load balancer has led there. */
+        talk->problem = heard->views[0].problem;
     for (unsigned k = 0; k < heard->count; k++)
         *own = heard->views[k].answers ? &heard->views[k] : *own;
     return read;
@@ -273,7 +275,7 @@ static enum fl__route_outcome connect_to(struct fl__route *route, struct fl__tal
         patience *= cause == FL__CAUSE_SILENT ? 2 : 1;
         is_elsewhere = own != NULL
                            ? strcmp(own->id, id) != 0
-                           : cause == FL__CAUSE_OTHER_CLUSTER ||
+                           : cause == FL__CAUSE_OTHER_CLUSTER || cause == FL__CAUSE_TOO_OLD ||
                                  (is_indirect && (cause == FL__CAUSE_SILENT || cause == FL__CAUSE_CLOSED));
     }
     if (read == FL__READ_WHOLE && talk->problem.cause == FL__CAUSE_NONE && route->database > 0) {

@@ -377,6 +377,22 @@ static void read_members(const cJSON *json, struct fl__survey *survey, struct fl
     own->placement.zone_rank = UINT64_MAX;
 }
 
+static void read_node(const cJSON *json, struct fl__survey *survey, struct fl__view *view)
+{
+    const char *version = fl__json_string(json, "version");
+    if (fl__problem_of_version(&view->problem, version)) { /* See too_old.h. */
+        snprintf(view->version, sizeof view->version, "%s", version);
+        view->answers = false;
+        return;
+    }
+    if (view->problem.cause == FL__CAUSE_TOO_OLD) /* An earlier answer came from another node of this name. */
+        fl__problem_clear(&view->problem);
+    read_own(json, view);
+    read_members(json, survey, view);
+    if (view->peer[0] == '\0') /* It is no member yet, or no longer. */
+        memcpy(view->peer, view->peer_listen, sizeof view->peer);
+}
+
 bool fl__survey_read(const char *text, struct fl__survey *survey, const char *asked)
 {
     char name[FL_NAME_MAX], cluster[33];
@@ -389,12 +405,9 @@ bool fl__survey_read(const char *text, struct fl__survey *survey, const char *as
     if (view != NULL) {
         if (cluster[0] != '\0')
             memcpy(survey->cluster_id, cluster, sizeof cluster);
-        read_own(json, view);
         snprintf(view->address, sizeof view->address, "%s",
                  asked != NULL ? asked : fl__json_string(json, "listen"));
-        read_members(json, survey, view);
-        if (view->peer[0] == '\0') /* It is no member yet, or no longer. */
-            memcpy(view->peer, view->peer_listen, sizeof view->peer);
+        read_node(json, survey, view);
     }
     cJSON_Delete(json);
     return view != NULL;

@@ -12,6 +12,7 @@
 #include "cli/query/gather.h"
 #include "cli/query/http_get.h"
 #include "cli/query/status_reply.h"
+#include "cli/query/too_old.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -36,7 +37,7 @@ static void look_on(struct fl__survey *survey, const struct fl__asker *asker,
         char *text = fl__http_get_body(web, "/status.json", NULL, end);
         if (text == NULL && asker->keys != NULL)
             text = fl__http_get_body(web, "/status.json", asker->keys, end);
-        if (text != NULL && fl__survey_read(text, survey, survey->scope.seeds[i])) {
+        if (text != NULL && fl__survey_read(text, survey, survey->scope.seeds[i]) && view->answers) {
             view->vitals.heard_us = fl__wall_us();
             fl__problem_clear(&view->problem);
         }
@@ -318,7 +319,7 @@ unsigned fl__survey_find(const struct fl__survey *survey, const char *name)
 {
     for (unsigned i = 0; i < survey->count; i++) {
         if (strcmp(survey->views[i].name, name) == 0 || strcmp(survey->views[i].address, name) == 0)
-            return i;
+            return fl__view_is_too_old(&survey->views[i]) && fl__too_old_say(survey) ? survey->count : i;
     }
     fl__say_error(FL__CODE_NO_SUCH_NODE, "the cluster has no node %s", name);
     for (unsigned i = 0; i < survey->count; i++)

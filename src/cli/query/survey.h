@@ -226,7 +226,8 @@ const struct fl__view *fl__survey_leading(const struct fl__survey *survey);
 /* A data node if one answers, because a witness knows nothing of the application. NULL: no node answers. */
 const struct fl__view *fl__survey_first_answering(const struct fl__survey *survey);
 const struct fl__view *fl__member_find(const struct fl__survey *survey, const char *name); /* Or NULL. */
-/* The node that the name or address means; survey->count, having said so, if none. */
+/* The node that the name or address means; survey->count, having said so, if none, or if that member is
+ * too old. */
 unsigned fl__survey_find(const struct fl__survey *survey, const char *name);
 bool fl__survey_has_cause(const struct fl__survey *survey, enum fl__cause cause); /* Of any view. */
 /* Says that no node answers, with each one's reason. */

@@ -8,6 +8,7 @@
 #include "cli/query/remedy.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
+#include "cli/query/too_old.h"
 #include "tls/tls.h"
 
 #include <string.h>
@@ -213,7 +214,7 @@ void fl__survey_say_unreachable(const struct fl__survey *survey)
          is_missing = fl__survey_has_cause(survey, FL__CAUSE_NOAUTH);
     bool is_needless = fl__survey_has_cause(survey, FL__CAUSE_NEEDS_NO_PASSWORD);
     const char *user = login_option(survey, "user");
-    if (say_user_is_refused(survey))
+    if (fl__too_old_say(survey) || say_user_is_refused(survey))
         return;
     if (is_wrong && user != NULL && login_option(survey, "password-file") == NULL) {
         is_wrong = false;

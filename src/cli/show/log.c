@@ -74,7 +74,8 @@ static bool ask_node(const struct listing *listing, fl_index first, struct fl__e
                      char problem[FL__PROBLEM_SIZE])
 {
     if (listing->grep != NULL)
-        return fl__entries_search(listing->asker, listing->view, first, listing->last, listing->grep->text, out, problem);
+        return fl__entries_search(listing->asker, listing->view, first, listing->last, listing->grep->text,
+                                  out, problem);
     return fl__entries_get(listing->asker, listing->view, first, end_of_piece(listing, first, PIECE), out,
                            problem);
 }

@@ -22,6 +22,7 @@
 #include "cli/query/refusal.h"
 #include "cli/query/succession.h"
 #include "cli/query/survey.h"
+#include "cli/query/too_old.h"
 #include "cli/show/group_summary.h"
 
 #include <stdlib.h>
@@ -140,6 +141,8 @@ static const char *find_raft_role(const struct fl__survey *survey, const struct 
 {
     if (view->answers)
         return view->role;
+    if (fl__view_is_too_old(view))
+        return "?";
     if (!view->is_up)
         return find_doubt(survey, view) != NULL ? "?" : "down";
     if (survey->leader_seen == survey->count)
@@ -292,6 +295,8 @@ static int print_json(const struct fl__survey *survey)
 enum fl__colour fl__status_colour(const struct fl__survey *survey, unsigned node)
 {
     const struct fl__view *view = &survey->views[node];
+    if (fl__view_is_too_old(view))
+        return FL__YELLOW;
     if (!view->is_up || (view->damaged && !fl__view_stands_by(view)))
         return FL__RED;
     if (node == survey->leader_seen)
@@ -325,7 +330,9 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
     const struct fl__view *view = &survey->views[node];
     uint64_t behind = fl__survey_behind(survey, view);
     char missing[FL_NAME_MAX];
-    if (!view->answers && view->is_up)
+    if (fl__view_is_too_old(view))
+        snprintf(out, size, "too old: %s", view->version);
+    else if (!view->answers && view->is_up)
         snprintf(out, size, view->address[0] == '\0' && !view->is_witness ? "connected" : "not checked");
     else if (!view->answers)
         snprintf(out, size, "%s", find_doubt(survey, view) != NULL ? find_doubt(survey, view) : "no answer");
@@ -341,6 +348,8 @@ void fl__status_state(const struct fl__survey *survey, unsigned node, char *out,
         snprintf(out, size, "reading its log");
     else if (fl__view_is_starting(view))
         snprintf(out, size, "starting");
+    else if (fl__view_has(view, FL__FAULT(BELOW_FLOOR)) && survey->leader_seen < survey->count)
+        snprintf(out, size, "waits for the upgrade");
     else if (survey->is_new && fl__survey_missing(survey, missing, sizeof missing) == 1)
         snprintf(out, size, "waits for %s", missing);
     else if (!view->founded && view->connected) /* To the leader, who sends it. */
@@ -426,7 +435,8 @@ static void add_row(struct fl__table *table, const struct fl__survey *survey, un
         fl__table_add(table, FL__PLAIN, "%s", shorten(view->peer, view->address));
         if (is_server)
             fl__table_add(table, FL__PLAIN, "%s", shorten(view->web, view->address));
-        fl__table_add(table, FL__PLAIN, "%s", up && view->version[0] != '\0' ? view->version : "-");
+        fl__table_add(table, FL__PLAIN, "%s",
+                      (up || fl__view_is_too_old(view)) && view->version[0] != '\0' ? view->version : "-");
         fl__table_add(table, FL__PLAIN, "%s", up && view->id[0] != '\0' ? view->id : "-");
     }
     fl__status_state(survey, node, state, sizeof state);
@@ -436,6 +446,8 @@ static void add_row(struct fl__table *table, const struct fl__survey *survey, un
 /* The reasons, which are too long for the table. */
 static void print_reasons(const struct fl__survey *survey, FILE *out)
 {
+    const struct fl__fault_row *below_floor = fl__fault_row(FL__NODE_FAULT_BELOW_FLOOR);
+    bool is_below_floor = false;
     for (unsigned i = 0; i < survey->count; i++) {
         const struct fl__view *view = &survey->views[i];
         const uint64_t faults =
@@ -447,6 +459,8 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
                     view->address, view->problem.text);
         else if (fl__view_is_relayed(view) && !view->is_witness)
             fprintf(out, "  %s answers through %s\n", view->name, view->relay.name);
+        if (fl__view_is_too_old(view))
+            continue; /* A finding has the version. */
         if (!view->answers)
             fprintf(out, "  %s: %s%s\n", view->name, view->problem.text,
                     view->is_up && view->address[0] != '\0' ? " (but the cluster reaches it)" : "");
@@ -467,7 +481,10 @@ static void print_reasons(const struct fl__survey *survey, FILE *out)
                     view->damage);
         else if (fault != NULL && !view->is_suspended)
             fprintf(out, "  %s%s: %s\n", view->name, view->ready ? "" : " is not ready", fault->cause);
+        is_below_floor |= fault == below_floor;
     }
+    if (is_below_floor && survey->leader_seen < survey->count)
+        fprintf(out, "  %s\n", below_floor->remedy);
     if (fl__survey_is_partial(survey))
         fprintf(out, "  the other nodes may work, if they are only out of reach from here\n");
     if (survey->stranger.name[0] != '\0')
@@ -664,13 +681,12 @@ void fl__status_findings(const struct fl__survey *survey, const char *program, c
 
 void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out)
 {
-    static const uint32_t noted[] = {FL__CODE_CLIENT_PORT,   FL__CODE_STOPPED_AT_ENTRY,
-                                     FL__CODE_LONG_ENTRY,    FL__CODE_VERDICT,
-                                     FL__CODE_BUILDS_DIFFER, FL__CODE_DIFFERENT,
-                                     FL__CODE_CLOCKS,        FL__CODE_SCRUBBED,
-                                     FL__CODE_LOST,          FL__CODE_LEFT_DRAINED,
-                                     FL__CODE_CERTIFICATE,   FL__CODE_BAD_CERTIFICATE,
-                                     FL__CODE_UPGRADE,       0};
+    static const uint32_t noted[] = {
+        FL__CODE_CLIENT_PORT,  FL__CODE_STOPPED_AT_ENTRY, FL__CODE_LONG_ENTRY,
+        FL__CODE_VERDICT,      FL__CODE_BUILDS_DIFFER,    FL__CODE_DIFFERENT,
+        FL__CODE_CLOCKS,       FL__CODE_SCRUBBED,         FL__CODE_LOST,
+        FL__CODE_LEFT_DRAINED, FL__CODE_CERTIFICATE,      FL__CODE_BAD_CERTIFICATE,
+        FL__CODE_UPGRADE,      FL__CODE_TOO_OLD,          0};
     char program[FL__WORD_SIZE];
     fl__program(program);
     print_application(survey, out);

@@ -19,6 +19,7 @@
 #include "cli/common/value.h"
 #include "cli/query/embedded.h"
 #include "cli/query/timeline.h"
+#include "cli/query/too_old.h"
 #include "cli/show/status.h"
 #include "cli/top/top_poll.h"
 
@@ -73,7 +74,7 @@ static const char *format_cell(const struct column *column, const struct fl__vie
     if (view->is_witness && column->program != ANY)
         return "-"; /* These columns are about clients or the state. */
     if (column->form == TEXT)
-        return view->answers && field[0] != '\0' ? field : "-";
+        return (view->answers || fl__view_is_too_old(view)) && field[0] != '\0' ? field : "-";
     memcpy(&number, field, sizeof number);
     const bool is_position =
         column->offset == AT(term) || column->offset == AT(commit) || column->offset == AT(applied);

@@ -40,19 +40,19 @@ TEST(test_negative_numbers_and_fractions_have_no_exponent)
     assert_printed(json, "{\"a\":-1000000000000000,\"b\":0,\"c\":100,\"d\":1.05}");
 }
 
-TEST(test_what_is_no_plain_integer_reads_as_the_nearest_one)
+TEST(test_what_is_no_plain_integer_reads_as_zero)
 {
     cJSON *json =
-        fl__json_parse("{\"old\":1.79835711776135e+15,\"negative\":-1,\"fraction\":2.9,\"huge\":1e99,"
+        fl__json_parse("{\"exponent\":1.79835711776135e+15,\"negative\":-1,\"fraction\":2.9,\"huge\":1e99,"
                        "\"long\":99999999999999999999,\"text\":\"7\"}");
-    assert_int_equal(fl__json_integer(json, "old"), 1798357117761350);
+    assert_int_equal(fl__json_integer(json, "exponent"), 0);
     assert_int_equal(fl__json_integer(json, "negative"), 0);
-    assert_int_equal(fl__json_integer(json, "fraction"), 2);
-    assert_int_equal(fl__json_integer(json, "huge"), UINT64_MAX);
+    assert_int_equal(fl__json_integer(json, "fraction"), 0);
+    assert_int_equal(fl__json_integer(json, "huge"), 0);
     assert_int_equal(fl__json_integer(json, "long"), UINT64_MAX);
     assert_int_equal(fl__json_integer(json, "text"), 0);
     assert_int_equal(fl__json_integer(json, "absent"), 0);
-    assert_string_equal(fl__json_string(json, "old"), "");
+    assert_string_equal(fl__json_string(json, "exponent"), "");
     cJSON_Delete(json);
     assert_null(fl__json_parse("{} {}"));
 }

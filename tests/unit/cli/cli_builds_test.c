@@ -38,7 +38,7 @@ static void stand_by(struct fl__view *view)
     set_verdict(view, "changed", "the attribute seats differs");
     (void)snprintf(view->awaits, sizeof view->awaits, "Start a majority");
     fl__faults_print(FL__FAULT(STANDING_BY) | FL__FAULT(APPLIES_LATE), view->fault_words);
-    view->lists_faults = view->damaged = view->is_suspended = true;
+    view->damaged = view->is_suspended = true;
     view->ready = false;
     view->applied = 1;
 }
@@ -109,7 +109,6 @@ TEST(test_a_standby_is_a_problem_only_if_no_member_serves)
 
 static void set_faults(struct fl__view *view, uint64_t faults)
 {
-    view->lists_faults = true;
     fl__faults_print(faults, view->fault_words);
     view->ready = fl__faults_first(faults, FL__SERVE) == NULL;
     view->damaged = fl__faults_first(faults, FL__SHOW_STATE) != NULL;
@@ -203,26 +202,12 @@ TEST(test_a_member_whose_trial_cannot_go_on_is_not_starting)
     }
 }
 
-TEST(test_the_advice_for_a_running_changed_build_names_the_true_cause)
+TEST(test_the_advice_for_a_running_changed_build_names_the_option)
 {
-    static const struct {
-        uint64_t level_known, level;
-        const char *advice;
-    } cases[] = {
-        {17, 16, "finish the upgrade"}, {17, 17, "trial_only_reports"}, {18, 16, "trial_only_reports"}};
-    for (size_t k = 0; k < sizeof cases / sizeof *cases; k++) {
-        struct fl__exam *exam = make_serving();
-        for (unsigned node = 0; node < 3; node++) {
-            exam->survey.views[node].level_known = cases[k].level_known;
-            exam->survey.views[node].level = cases[k].level;
-        }
-        set_verdict(&exam->survey.views[1], "changed", "its reason");
-        fl__survey_judge(&exam->survey);
-        findings.count = 0; /* Only this rule runs, because another one reports the unfinished upgrade. */
-        fl__rules_builds_replay(exam, &exam->survey.views[1], &findings);
-        assert_says(cases[k].advice);
-        free(exam);
-    }
+    struct fl__exam *exam = make_serving();
+    set_verdict(&exam->survey.views[1], "changed", "its reason");
+    ASSERT_FOUND(exam, FL__CODE_VERDICT);
+    assert_says("trial_only_reports");
 }
 
 TEST(test_members_that_serve_with_different_builds_get_one_warning)

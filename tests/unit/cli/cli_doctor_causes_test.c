@@ -58,11 +58,12 @@ TEST(test_a_founder_that_has_a_term_but_no_entry_has_not_lost_its_data)
     }
 }
 
-TEST(test_a_refused_node_of_an_older_version_is_not_called_damaged)
+TEST(test_a_node_whose_refuser_has_gone_is_not_called_damaged)
 {
     struct fl__exam *exam = make_exam_without_links_to_n3();
     struct fl__view *view = &exam->survey.views[2];
     view->damaged = view->is_refused = true;
+    list_faults(view, FL__FAULT(REFUSED));
     snprintf(view->damage, sizeof view->damage, "the other members refuse it: this version is too old");
     fl__survey_judge(&exam->survey);
     assert_string_equal(exam->survey.verdict, "degraded: 3 of 3 up, 1 refused, cannot tolerate a failure");
@@ -276,7 +277,7 @@ TEST(test_a_lost_node_gets_only_the_remedy_for_its_settings)
     assert_says("--join 10.0.0.1:7601 --replace");
     assert_false(first_finding_mentions("--members") || first_finding_mentions("--advertise"));
 
-    /* A node of an older version does not say whether it has a list. */
+    /* A node does not say whether it has a list. */
     ASSERT_FOUND(make_exam_with_lists("given", ""), 4001);
     assert_says("if it has --members, it needs nothing else");
 }

@@ -11,7 +11,6 @@ static struct fl__exam *make_cluster(void)
         struct fl__view *view = &exam->survey.views[k];
         memcpy(view->announced, view->address, sizeof view->address);
         memcpy(view->address_listed, view->address, sizeof view->address);
-        view->lists_faults = true;
         view->vitals.open_ports = 7u & ~(1u << k);
     }
     return exam;

@@ -6,7 +6,6 @@
 static struct fl__view *report(struct fl__exam *exam, unsigned node, uint64_t faults)
 {
     struct fl__view *view = &exam->survey.views[node];
-    view->lists_faults = true;
     fl__faults_print(faults, view->fault_words);
     view->ready = fl__faults_first(faults, FL__SERVE) == NULL;
     view->damaged = fl__faults_first(faults, FL__SHOW_STATE) != NULL;
@@ -56,12 +55,29 @@ TEST(test_a_member_that_has_stored_all_entries_and_applied_few_has_not_caught_up
     assert_status(exam, "degraded: 3 of 3 up, 1 lagging, cannot tolerate a failure", "100 to apply");
     ASSERT_FOUND(exam, 4003);
     assert_says("n3 is not ready: it applies committed entries too late");
+}
 
-    exam = make_exam(3); /* An older node calls itself ready. */
-    exam->survey.views[2].applied = 321;
-    assert_status(exam, "degraded: entries are applied late; 3 of 3 up, tolerates 1 failure",
-                  "4679 to apply");
-    ASSERT_FOUND(exam, 4003);
+TEST(test_followers_below_the_floor_wait_for_the_upgrade)
+{
+    const char *remedy = fl__fault_row(FL__NODE_FAULT_BELOW_FLOOR)->remedy;
+    char notes[2000] = "";
+    struct fl__exam *exam = make_exam(3);
+    assert_true(fl__view_is_catching_up(report(exam, 2, FL__FAULT(BELOW_FLOOR)))); /* So `up` waits for it. */
+    assert_status(exam, "degraded: 3 of 3 up, 1 waiting for the upgrade, cannot tolerate a failure",
+                  "waits for the upgrade");
+    FILE *out = fmemopen(notes, sizeof notes, "w");
+    assert_non_null(out);
+    fl__status_notes(&exam->survey, "", out);
+    fclose(out);
+    assert_non_null(strstr(notes, "n3 is not ready: its cluster is below level 18"));
+    assert_non_null(strstr(notes, remedy));
+
+    report(exam, 0, FL__FAULT(BELOW_FLOOR));
+    report(exam, 1, FL__FAULT(BELOW_FLOOR));
+    assert_status(exam, "unavailable: 3 of 3 up, 3 waiting for the upgrade", "waits for the upgrade");
+    assert_non_null(fl__survey_leader(&exam->survey)); /* So `upgrade finish` can ask it. */
+    ASSERT_FOUND(exam, 4003, 4003, 4003);
+    assert_says(remedy);
 }
 
 TEST(test_held_back_writes_are_reported_with_the_fastest_follower)

@@ -1,5 +1,4 @@
 /* cli_doctor_lasting_test.c - the rules of `doctor` tell the faults of disks, links and processes apart. */
-#include "cli/query/older_status.h"
 #include "support/doctor_exam.h"
 #include "support/test.h"
 
@@ -16,6 +15,7 @@ static void hang(struct fl__view *view)
 {
     view->ready = false;
     view->vitals.is_disk_hung = true;
+    list_faults(view, FL__FAULT(DISK_HUNG));
     view->vitals.sync_wait_us = MINUTE;
 }
 
@@ -46,6 +46,7 @@ TEST(test_a_follower_with_a_full_disk_degrades_the_cluster)
 {
     struct fl__exam *exam = make_exam(3);
     (void)snprintf(exam->survey.views[1].full, sizeof exam->survey.views[1].full, "disk");
+    list_faults(&exam->survey.views[1], FL__FAULT(DISK_FULL));
     fl__survey_judge(&exam->survey);
     assert_string_equal(exam->survey.verdict,
                         "degraded: 3 of 3 up, 1 with a full disk, cannot tolerate a failure");
@@ -110,7 +111,9 @@ static struct fl__exam *make_damaged_majority(const char *damage, bool has_disk_
         (void)snprintf(view->damage, sizeof view->damage, "%s", damage);
         view->damaged = true;
         view->vitals.has_disk_failed = has_disk_failed;
-        view->is_data_damaged = is_data_damaged;
+        list_faults(view, has_disk_failed   ? FL__FAULT(DISK_FAILED)
+                          : is_data_damaged ? FL__FAULT(DATA_DAMAGED)
+                                            : FL__FAULT(FAILED));
     }
     return exam;
 }
@@ -125,19 +128,6 @@ TEST(test_a_fault_that_a_restart_mends_costs_no_data)
     ASSERT_FOUND(make_damaged_majority("entry 9 cannot be read", false, true), 4002, 4008, 4008);
     assert_says("first make sure that the data of n2, n3 is gone");
     assert_says("recover --dir");
-}
-
-TEST(test_a_blocked_callback_of_version_0_8_is_not_blamed_on_the_disk)
-{
-    struct fl__exam *exam = make_damaged_majority("entry 9 cannot be applied: a batch is open", false, false);
-    for (unsigned k = 0; k < 3; k++) {
-        exam->survey.views[k].level = exam->survey.views[k].level_known = 15;
-        exam->survey.views[k].vitals.damaged_us = k > 0 ? NOW : 0;
-        fl__older_status_complete(&exam->survey.views[k]);
-    }
-    ASSERT_FOUND(exam, 4002, 4057, 4057);
-    assert_true(mentions("a batch is open"));
-    assert_false(mentions("recover") || mentions("disk"));
 }
 
 TEST(test_a_node_that_knows_no_voters_needs_no_majority_of_them)

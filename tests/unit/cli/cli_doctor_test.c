@@ -251,6 +251,7 @@ static void test_what_is_nearly_full_is_told(void **state)
     assert_int_equal(findings.list[0].gravity, FL__WARNING);
     exam = make_exam(3);
     snprintf(exam->survey.views[0].full, sizeof exam->survey.views[0].full, "log");
+    list_faults(&exam->survey.views[0], FL__FAULT(LOG_FULL));
     exam->survey.views[0].snapshots_failed = 2;
     ASSERT_FOUND(exam, 4005);
     assert_says("until the log is compacted");
@@ -267,6 +268,7 @@ static void test_what_is_nearly_full_is_told(void **state)
     ASSERT_FOUND(exam, 0);
     exam = make_exam(3);
     snprintf(exam->survey.views[2].full, sizeof exam->survey.views[2].full, "disk");
+    list_faults(&exam->survey.views[2], FL__FAULT(DISK_FULL));
     ASSERT_FOUND(exam, 4018);
     assert_says("the disk of n3 is full");
 }
@@ -352,7 +354,7 @@ static void test_a_damaged_node_says_where(void **state)
     (void)state;
     struct fl__exam *exam = make_exam(3);
     exam->survey.views[1].damaged = true;
-    exam->survey.views[1].is_data_damaged = true;
+    list_faults(&exam->survey.views[1], FL__FAULT(DATA_DAMAGED));
     snprintf(exam->survey.views[1].damage, 256, "entry 17 in log-3 at byte 4096");
     ASSERT_FOUND(exam, 4008);
     assert_says("entry 17 in log-3 at byte 4096");
@@ -362,9 +364,9 @@ static void test_nodes_that_differ_are_told(void **state)
 {
     (void)state;
     struct fl__exam *exam = make_exam(3);
-    snprintf(exam->survey.views[2].version, 24, "0.2.0");
+    snprintf(exam->survey.views[2].version, 24, "0.11.0");
     ASSERT_FOUND(exam, 4009);
-    assert_says("n3: 0.2.0");
+    assert_says("n3: 0.11.0");
     exam = make_exam(3);
     exam->survey.views[1].term = 9;
     exam->survey.views[1].leader[0] = '\0';
@@ -659,27 +661,24 @@ static void test_a_gap_of_the_archive_is_told_for_a_day(void **state)
 }
 
 /* The voters in `with` have leases. */
-static struct fl__exam *make_lease_exam(uint32_t with, uint64_t level)
+static struct fl__exam *make_lease_exam(uint32_t with)
 {
     struct fl__exam *exam = make_exam(3);
     exam->program = "fairlead";
     for (unsigned k = 0; k < 3; k++) {
         exam->survey.views[k].vitals.lease_us = with >> k & 1 ? 500000 : 0;
-        exam->survey.views[k].level = exam->survey.views[k].level_known = level;
     }
     return exam;
 }
 
-static void test_leases_need_all_voters_and_their_level(void **state)
+static void test_leases_need_all_voters(void **state)
 {
     (void)state;
-    ASSERT_FOUND(make_lease_exam(7, 11), 0);
-    ASSERT_FOUND(make_lease_exam(0, 10), 0);
-    ASSERT_FOUND(make_lease_exam(5, 11), FL__CODE_LEASES);
+    ASSERT_FOUND(make_lease_exam(7), 0);
+    ASSERT_FOUND(make_lease_exam(0), 0);
+    ASSERT_FOUND(make_lease_exam(5), FL__CODE_LEASES);
     assert_says("n2 runs without leases");
-    ASSERT_FOUND(make_lease_exam(7, 10), FL__CODE_LEASES);
-    assert_says("leases need level 11");
-    struct fl__exam *exam = make_lease_exam(3, 11);
+    struct fl__exam *exam = make_lease_exam(3);
     silence(exam, 2);
     ASSERT_FOUND(exam, 4001);
 }
@@ -693,7 +692,7 @@ static bool is_failing(struct fl__exam *exam)
 static void test_a_leader_that_keeps_lacking_its_lease_is_reported_with_the_cause(void **state)
 {
     (void)state;
-    struct fl__exam *exam = make_lease_exam(7, 11);
+    struct fl__exam *exam = make_lease_exam(7);
     struct fl__view *views = exam->survey.views;
     views[0].vitals.has_lease = true;
     views[0].vitals.round_trip_us[1] = views[0].vitals.round_trip_us[2] = 40000;
@@ -706,10 +705,10 @@ static void test_a_leader_that_keeps_lacking_its_lease_is_reported_with_the_caus
     assert_says("n3 counts for 45 ms, but a heartbeat interval and a round trip take 140 ms");
     assert_says("--election-timeout 1000");
 
-    exam = make_lease_exam(7, 11);
+    exam = make_lease_exam(7);
     assert_true(is_failing(exam));
     ASSERT_FOUND(exam, 0); /* It may have been elected just now. */
-    exam = make_lease_exam(7, 11);
+    exam = make_lease_exam(7);
     exam->lacks_lease = true;
     ASSERT_FOUND(exam, FL__CODE_LEASES);
     assert_says("the settings fit");
@@ -860,7 +859,7 @@ int main(void)
         cmocka_unit_test(test_the_best_date_of_the_archive_counts),
         cmocka_unit_test(test_the_age_of_the_archive_is_unknown_if_a_silent_node_may_know_better),
         cmocka_unit_test(test_a_gap_of_the_archive_is_told_for_a_day),
-        cmocka_unit_test(test_leases_need_all_voters_and_their_level),
+        cmocka_unit_test(test_leases_need_all_voters),
         cmocka_unit_test(test_a_leader_that_keeps_lacking_its_lease_is_reported_with_the_cause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,6 @@ static struct fl__exam *make_cluster(unsigned data_count, unsigned witness_count
     exam->program = "fairlead";
     for (unsigned k = 0; k < exam->survey.count; k++) {
         struct fl__view *view = &exam->survey.views[k];
-        view->lists_faults = true;
         if (k < data_count)
             continue;
         view->is_witness = true;

@@ -58,7 +58,8 @@ TEST(test_one_damaged_group_does_not_cost_the_directory_of_all)
     struct fl__settings settings;
     select_group(&settings);
     exam->survey.scope.settings = &settings;
-    exam->survey.views[2].damaged = exam->survey.views[2].is_data_damaged = true;
+    exam->survey.views[2].damaged = true;
+    list_faults(&exam->survey.views[2], FL__FAULT(DATA_DAMAGED));
     ASSERT_FOUND(exam, 4008);
     fl__settings_release(&settings);
     assert_says("fl_group_delete()");
@@ -71,6 +72,7 @@ TEST(test_only_a_state_in_memory_is_rescued_by_a_backup)
     for (int is_on_disk = 0; is_on_disk < 2; is_on_disk++) {
         struct fl__exam *exam = make_embedded_exam(is_on_disk ? "disk" : "memory");
         exam->survey.views[2].damaged = exam->survey.views[2].vitals.has_lost_files = true;
+        list_faults(&exam->survey.views[2], FL__FAULT(FILES_LOST));
         ASSERT_FOUND(exam, 4008);
         assert_says(is_on_disk ? "the application's own tools" : "--from-memory");
     }
@@ -89,6 +91,7 @@ TEST(test_an_outvoted_member_that_still_serves_does_not_repair_itself)
 {
     struct fl__exam *exam = make_embedded_exam("memory");
     exam->survey.views[2].outvoted = 4000;
+    list_faults(&exam->survey.views[2], FL__FAULT(OUTVOTED));
     ASSERT_FOUND(exam, 4020);
     assert_says("fl_node_resync()");
 }
@@ -101,6 +104,7 @@ TEST(test_top_names_the_application_and_has_no_columns_of_the_server)
     poll->survey = exam->survey;
     (void)snprintf(poll->survey.views[0].application, FL_NAME_MAX, "queue");
     poll->survey.views[2].outvoted = 4000;
+    list_faults(&poll->survey.views[2], FL__FAULT(OUTVOTED));
     char *text = fl__top_render(poll, &(struct fl__look){.width = 160, .height = 24, .interval = 1000000});
     assert_non_null(strstr(text, "application: queue, with its state on disk"));
     assert_non_null(strstr(text, "APPLIED"));

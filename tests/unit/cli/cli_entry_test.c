@@ -66,6 +66,7 @@ static void stop_all(bool was_applied, uint64_t level)
     for (unsigned k = 0; k < 3; k++) {
         struct fl__view *view = &exam.survey.views[k];
         view->fatal = 12;
+        fl__faults_print(FL__FAULT(FATAL_ENTRY), view->fault_words);
         view->damaged = true;
         view->fatal_was_applied = was_applied;
         view->applied_level = level;
@@ -130,14 +131,14 @@ static void test_stopped_nodes_that_reach_each_other_need_no_network_repair(void
     assert_true(advises_without_a_leader(0, "follow FL4017"));
 }
 
-static void test_applying_is_recorded_from_level_8_on(void **state)
+static void test_an_entry_from_before_an_upgrade_is_known_as_such(void **state)
 {
     struct fl__fatal_entry entry;
     (void)state;
     for (uint64_t level = 0; level <= 9; level++) {
         stop_all(false, level);
         fl__fatal_entry_find(&exam.survey, 12, &entry);
-        assert_int_equal(entry.is_recorded, level >= 8);
+        assert_int_equal(entry.is_current, level >= 8);
     }
 }
 
@@ -173,7 +174,7 @@ int main(void)
         cmocka_unit_test_setup(test_an_entry_that_was_applied_before_is_to_be_tried_again, make_cluster),
         cmocka_unit_test_setup(test_more_memory_is_advised_before_a_skip, make_cluster),
         cmocka_unit_test_setup(test_stopped_nodes_that_reach_each_other_need_no_network_repair, make_cluster),
-        cmocka_unit_test_setup(test_applying_is_recorded_from_level_8_on, make_cluster),
+        cmocka_unit_test_setup(test_an_entry_from_before_an_upgrade_is_known_as_such, make_cluster),
         cmocka_unit_test_setup(test_short_work_is_not_reported, make_cluster),
         cmocka_unit_test_setup(test_a_long_entry_is_reported, make_cluster),
     };

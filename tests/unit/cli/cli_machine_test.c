@@ -28,6 +28,7 @@ static bool status_has(struct fl__exam *exam, const char *text)
 static void fail_load(struct fl__view *view)
 {
     view->damaged = view->is_suspended = true;
+    list_faults(view, FL__FAULT(CANNOT_APPLY));
     view->ready = false;
     (void)snprintf(view->machine_problem, sizeof view->machine_problem, "load() has failed");
 }
@@ -36,6 +37,7 @@ static void stop_at_difference(struct fl__view *view)
 {
     view->damaged = view->fatal_is_difference = view->fatal_is_tick = view->fatal_was_applied = true;
     view->fatal = view->results_differ = 12;
+    list_faults(view, FL__FAULT(FATAL_ENTRY));
     (void)snprintf(view->results_detail, sizeof view->results_detail, "add() raised NameError");
 }
 
@@ -48,7 +50,7 @@ TEST(test_a_failing_callback_comes_before_a_slow_disk)
     ASSERT_FOUND(exam, 4002, 4006, 4057, 4057, 4057);
     assert_says("follow FL4057");
     assert_non_null(strstr(findings.list[0].facts[3].text, "FL4057"));
-    assert_non_null(strstr(findings.list[2].facts[2].text, "stack trace"));
+    assert_non_null(strstr(findings.list[2].facts[3].text, "stack trace"));
 }
 
 TEST(test_a_member_whose_load_fails_counts_for_the_quorum_and_no_disk_is_blamed)
@@ -106,6 +108,7 @@ TEST(test_other_results_are_not_healthy_and_may_be_harmless)
     assert_says("checksum");
     exam = make_replicas(3);
     exam->survey.views[1].is_in_doubt = exam->survey.views[1].is_suspended = true;
+    list_faults(&exam->survey.views[1], FL__FAULT(IN_DOUBT));
     exam->survey.views[1].ready = false;
     assert_true(status_has(exam, "degraded: 3 of 3 up, 1 suspended"));
     ASSERT_FOUND(exam, 4020);
@@ -172,6 +175,7 @@ TEST(test_the_full_disk_of_a_quarantined_member_is_its_remedy)
     struct fl__view *view = &exam->survey.views[2];
     view->outvoted = 40;
     view->damaged = view->snapshot_lacks_space = true;
+    list_faults(view, FL__FAULT(QUARANTINED));
     assert_true(status_has(exam, "n3 has a full disk"));
     ASSERT_FOUND(exam, 4020, 4025);
     assert_says("follow FL4025: the disk of n3 had no space");
@@ -187,6 +191,7 @@ TEST(test_a_lag_is_explained_by_the_disk_that_causes_it)
     assert_true(status_has(exam, "n3 has a slow disk"));
     exam->survey.placement.preference.zone[0] = 'a';
     view->placement.is_preferred = view->vitals.is_disk_hung = true;
+    list_faults(view, FL__FAULT(DISK_HUNG));
     memcpy(view->placement.obstacle, "behind", sizeof "behind");
     assert_true(status_has(exam, "the zone a; n3 has a hung disk"));
     free(exam);

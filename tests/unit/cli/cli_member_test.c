@@ -162,7 +162,6 @@ TEST(test_each_refusal_has_its_code_and_says_what_to_do)
         {REFUSED("other-cluster", ""), {"[FL2010]", "another cluster", "", ""}},
         {REFUSED("used", ""), {"[FL2011]", "empty directory", "", ""}},
         {REFUSED("version", "n2"), {"[FL2012]", "n2", "upgrade check", ""}},
-        {REFUSED("version", "n4"), {"[FL2012]", "if n4 is a witness, first upgrade all members", "", ""}},
         {REFUSED("witness-early", "n4"),
          {"must wait until a second data node", "[FL2014]", "add a data node first",
           "member add n4 10.0.0.4:7601"}},
@@ -211,16 +210,6 @@ TEST(test_only_the_second_data_voter_can_be_forced_out)
     assert_int_equal(refuse(REFUSED("no-data-voter", ""), &ear, "member remove", 1, up), FL__EXIT_REFUSED);
     assert_says(ear.heard, "no voter with data would be left [FL2014]");
     assert_null(strstr(ear.heard, "--force"));
-}
-
-TEST(test_a_leader_that_is_too_old_has_surely_added_nobody)
-{
-    static const char *const words[] = {"n4", "10.0.0.4:7601"};
-    struct ear ear;
-    assert_int_equal(refuse(PLAYED_TOO_OLD, &ear, "member add", 2, words), FL__EXIT_REFUSED);
-    assert_says(ear.heard, "n4 was not added: a node's version does not support this [FL2012]\n");
-    assert_says(ear.heard, "now    n1\n");
-    assert_says(ear.heard, "upgrade check");
 }
 
 /* The leader asks the new node first, and would say only that nobody answers there. */

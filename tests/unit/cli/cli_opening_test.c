@@ -77,18 +77,6 @@ TEST(test_a_log_that_is_still_read_is_neither_empty_nor_behind)
         free(texts[k]);
 }
 
-TEST(test_a_node_that_reads_its_log_is_not_taken_for_an_older_version)
-{
-    struct played nodes[3];
-    int code;
-    start_three(nodes, "\"members\":[],");
-    char *text = RUN("status", nodes[0].port, &code, "--timeout", "60s");
-    played_stop(nodes, 3);
-    assert_says(text, "n3");
-    assert_null(strstr(text, "before version"));
-    free(text);
-}
-
 /* A node that waits to be added knows no members either. But it is open, so it reports its highest level. */
 TEST(test_the_log_of_a_node_that_waits_to_join_is_empty)
 {

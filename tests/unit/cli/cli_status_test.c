@@ -1,7 +1,6 @@
 /* cli_status_test.c - what the server writes as its status, the program reads. The program decides by the
- * fields, and by the texts only for nodes before 0.5.0. */
+ * fields, and never by the texts. */
 #include "base/json.h"
-#include "cli/query/older_status.h"
 #include "cli/query/progress.h"
 #include "cli/query/status_reply.h"
 #include "server/monitor/status.h"
@@ -112,28 +111,6 @@ static void test_faults_are_known_by_their_fields_in_any_words(void **state)
     assert_int_equal(view->unusable_snapshot, 40);
 }
 
-static void test_faults_of_an_older_node_are_known_by_its_texts(void **state)
-{
-    (void)state;
-    struct fl__view *view = read_text(
-        "{\"name\":\"n1\",\"level_known\":12,\"snapshot\":40,\"damaged\":true,"
-        "\"damage\":\"the other members refuse it: this version is too old\","
-        "\"certificate_expiring\":\"the certificate for clients c.crt\","
-        "\"certificate_problem\":\"the certificate for clients is not valid yet\","
-        "\"members\":[{\"name\":\"n2\",\"handshake\":\"its certificate has expired; give it a new one\"}]}");
-    assert_true(view->is_refused && view->is_expiring_for_clients && view->is_certificate_early);
-    assert_false(view->is_expiring_ca);
-    assert_true(view->vitals.faults[1].is_expiry);
-    cJSON *event = fl__json_parse("{\"index\":40,\"text\":\"cannot use its snapshot of entry 40: damaged\"}");
-    fl__older_status_note_event(view, event);
-    cJSON_Delete(event);
-    assert_int_equal(view->unusable_snapshot, 40);
-    view = read_text("{\"name\":\"n1\",\"level_known\":12,\"damaged\":true,\"damage\":\"log: entry 3\","
-                     "\"certificate_expiring\":\"the root CA \\\"x\\\" in ca.crt\"}");
-    assert_true(view->is_expiring_ca);
-    assert_false(view->is_refused || view->is_expiring_for_clients || view->is_certificate_early);
-}
-
 static void test_doctor_advises_a_new_snapshot_while_the_newest_one_is_unusable(void **state)
 {
     (void)state;
@@ -182,7 +159,6 @@ int main(void)
         cmocka_unit_test_setup(test_the_program_reads_what_the_server_writes, make_overview),
         cmocka_unit_test_setup(test_faults_are_known_by_their_fields_in_any_words, make_overview),
         cmocka_unit_test_setup(test_a_repair_shows_its_current_step_while_the_member_is_up, make_overview),
-        cmocka_unit_test(test_faults_of_an_older_node_are_known_by_its_texts),
         cmocka_unit_test(test_doctor_advises_a_new_snapshot_while_the_newest_one_is_unusable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

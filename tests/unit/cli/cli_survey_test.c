@@ -575,25 +575,6 @@ static void test_entries_in_a_snapshot_are_told_as_such(void **state)
     played_stop(nodes, 3);
 }
 
-static void test_a_search_on_an_older_node_says_what_it_has_left_out(void **state)
-{
-    (void)state;
-    struct played node = {.name = "a", .leads = true, .commit = 6, .terms = "1122333", .compacted = 4};
-    int code;
-    played_start(&node, 1);
-    char *text = RUN("log", node.port, &code, "--grep", "flushall");
-    assert_int_equal(code, FL__EXIT_OK);
-    assert_says(text, "\"flushall\" was not found, but the search of entries 1 to 7 is incomplete.\n"
-                      "Not searched: entries 1 to 4 are in a snapshot.\n"
-                      "Not searched: the ends of long entries");
-    free(text);
-    text = RUN("log", node.port, &code, "--grep", "set A", "--first", "7", "-o", "json");
-    assert_says(text, "[\n{\"index\":7,\"term\":3,\"wall_us\":null,");
-    assert_says(text, "\"complete\":false,\"searched\":1,\"unsearched\":0,\"only_beginnings\":true");
-    free(text);
-    played_stop(&node, 1);
-}
-
 static void test_snapshot_and_drain_say_when_they_are_done(void **state)
 {
     (void)state;
@@ -747,7 +728,6 @@ int main(void)
         cmocka_unit_test(test_a_survey_knows_when_it_heard_each_node),
         cmocka_unit_test(test_events_of_all_nodes_are_one_story),
         cmocka_unit_test(test_entries_in_a_snapshot_are_told_as_such),
-        cmocka_unit_test(test_a_search_on_an_older_node_says_what_it_has_left_out),
         cmocka_unit_test(test_snapshot_and_drain_say_when_they_are_done),
         cmocka_unit_test(test_a_snapshot_counts_only_after_the_leaders_whole_log),
         cmocka_unit_test(test_the_address_of_a_load_balancer_is_not_taken_for_a_node),

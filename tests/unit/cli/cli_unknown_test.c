@@ -10,7 +10,6 @@ static struct fl__exam *make_cluster(void)
     struct fl__exam *exam = make_exam(3);
     for (struct fl__view *view = exam->survey.views; view < exam->survey.views + 3; view++) {
         memcpy(view->announced, view->address, sizeof view->address);
-        view->level_known = 18;
     }
     return exam;
 }
@@ -88,17 +87,6 @@ TEST(test_a_member_that_a_new_leader_has_not_reached_does_not_lack_the_whole_log
     view->match = 0;
     view->applied = 4990;
     assert_int_equal(fl__survey_behind(&exam->survey, view), 10);
-    free(exam);
-}
-
-TEST(test_a_follower_without_an_apply_window_is_named)
-{
-    struct fl__exam *exam = make_cluster();
-    assert_false(notes_have(&exam->survey, "speed of applying"));
-    exam->survey.views[2].level_known = 17;
-    assert_true(notes_have(&exam->survey, "  n3: the speed of applying writes is unknown"));
-    exam->survey.views[0].level_known = 17; /* This leader assumes nothing: it has no back pressure. */
-    assert_false(notes_have(&exam->survey, "speed of applying"));
     free(exam);
 }
 

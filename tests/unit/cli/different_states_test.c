@@ -119,7 +119,6 @@ static void serve(unsigned n, const char *directory, pid_t test)
     snprintf(data, sizeof data, "%s/n%u", directory, n + 1);
     fl_server_options_init(&options);
     options.listen = listen;
-    options.version = "0.1.0";
     options.node.directory = data;
     options.node.name = members[n].name;
     options.node.listen = members[n].address;

@@ -24,7 +24,7 @@ TEST(test_an_error_has_a_cause_and_a_code)
         {"ERR unknown command 'NOAUTH [FL3001]', with args beginning with: ", FL__CAUSE_UNKNOWN_COMMAND, 0,
          false},
         {"ERR max number of clients reached", FL__CAUSE_MAXCLIENTS, 0, true},
-        {"ERR n2 does not lead", FL__CAUSE_ERROR, 3021, false}, /* Version 0.4.0 sends no code. */
+        {"ERR n2 does not lead [FL3021]", FL__CAUSE_ERROR, 3021, false},
         {"ERR [FL300]", FL__CAUSE_ERROR, 0, false},
         {"", FL__CAUSE_ERROR, 0, false},
     };

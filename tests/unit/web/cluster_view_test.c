@@ -249,10 +249,9 @@ static void test_all_members_may_say_as_much_as_they_may(void **state)
 static void test_a_view_that_grows_too_long_as_down_is_not_kept(void **state)
 {
     struct fl__cluster_view *cluster = fl__cluster_view_create();
-    char *view =
-        long_text("{\"name\":\"n1\",\"up\":true,\"role\":\"leader\",\"term\":3,\"health\":\"ok\",\"last\":1,"
-                  "\"commit\":1,\"first\":1," MEMBER_REST ",\"log\":[],\"peers\":[],\"x\":\"",
-                  FL__VIEW_SIZE_MAX, "\"}");
+    char *view = long_text("{\"name\":\"n1\",\"up\":true,\"role\":\"\",\"term\":3,\"health\":\"\",\"last\":1,"
+                           "\"commit\":1,\"first\":1," MEMBER_REST ",\"log\":[],\"peers\":[],\"x\":\"",
+                           FL__VIEW_SIZE_MAX, "\"}");
     const struct fl__seen seen = {.boot = "b0", .next = 1, .view = view};
     (void)state;
     assert_true(fl__cluster_view_take(cluster, "n1", &seen));
@@ -405,7 +404,7 @@ static void test_a_view_with_a_field_twice_is_refused(void **state)
 static void test_a_view_without_a_field_or_with_one_of_another_kind_is_refused(void **state)
 {
     static const char *const parts[] = {NULL, "log", "peers", "counters"};
-    static const int counts[] = {22, 3, 8, 8};
+    static const int counts[] = {32, 3, 8, 8};
     char view[VIEW_SIZE];
     (void)state;
     view_of(view, "n1", "leader", 1, 5, 10);
@@ -423,22 +422,47 @@ static void test_a_view_without_a_field_or_with_one_of_another_kind_is_refused(v
 static cJSON *with_field(const char *view, const char *name, const char *value)
 {
     cJSON *json = cJSON_Parse(view);
+    cJSON_DeleteItemFromObjectCaseSensitive(json, name);
     cJSON_AddItemToObject(json, name, cJSON_Parse(value));
     return json;
 }
 
-static void test_what_later_versions_tell_may_lack_but_must_be_of_its_kind(void **state)
+static void test_the_rates_may_lack_but_must_be_numbers(void **state)
 {
     char view[VIEW_SIZE];
     (void)state;
     view_of(view, "n1", "leader", 1, 5, 10);
-    assert_true(may_be_taken(with_field(view, "web", "\"10.0.0.1:7602\"")));
-    assert_true(may_be_taken(with_field(view, "vitals", "{\"writes\":7}")));
-    assert_false(may_be_taken(with_field(view, "web", "7")));
-    assert_false(may_be_taken(with_field(view, "version", "[]")));
-    assert_false(may_be_taken(with_field(view, "uptime_us", "\"long\"")));
-    assert_false(may_be_taken(with_field(view, "vitals", "7")));
-    assert_false(may_be_taken(with_field(view, "vitals", "{\"writes\":\"many\"}")));
+    assert_true(may_be_taken(with_field(view, "vitals", "{\"memory_max\":0,\"disk_max\":0,\"writes\":7}")));
+    assert_false(may_be_taken(with_field(view, "vitals", "{\"writes\":7}")));
+    assert_false(
+        may_be_taken(with_field(view, "vitals", "{\"memory_max\":0,\"disk_max\":0,\"writes\":\"many\"}")));
+}
+
+static void test_of_a_member_that_is_too_old_only_the_version_is_shown(void **state)
+{
+    char view[VIEW_SIZE];
+    (void)state;
+    struct fl__cluster_view *cluster = fl__cluster_view_create();
+    cJSON *json = with_field(view_of(view, "n1", "leader", 1, 5, 10), "version", "\"0.9.0\"");
+    char *text = cJSON_PrintUnformatted(json);
+    const struct fl__seen seen = {.boot = "b0", .next = 1, .view = text};
+    assert_true(take(cluster, "n1", 1, 5, 10));
+    assert_true(fl__cluster_view_take(cluster, "n1", &seen));
+    cJSON *told = tell(cluster);
+    assert_string_equal(cJSON_GetStringValue(cJSON_GetObjectItem(node_at(told, 0), "too_old")), "0.9.0");
+    assert_string_equal(cJSON_GetStringValue(cJSON_GetObjectItem(node_at(told, 0), "health")), "unknown");
+    assert_true(cJSON_IsTrue(cJSON_GetObjectItem(node_at(told, 0), "unknown")));
+    cJSON_Delete(told);
+    assert_true(fl__cluster_view_take(cluster, "n1", &seen));
+    assert_null(tell(cluster));
+
+    fl__cluster_view_lost(cluster, "n1", "nothing listens there");
+    told = tell(cluster);
+    assert_null(cJSON_GetObjectItem(node_at(told, 0), "too_old"));
+    cJSON_Delete(told);
+    free(text);
+    cJSON_Delete(json);
+    fl__cluster_view_destroy(cluster);
 }
 
 #define KEY "[{\"database\":0,\"key\":\"a\",\"index\":7,\"type\":\"set\",\"count\":1,\"value\":"
@@ -465,8 +489,9 @@ static void test_a_longer_uptime_is_no_news(void **state)
     char view[VIEW_SIZE];
     (void)state;
     for (unsigned k = 0; k < 2; k++) {
-        snprintf(view, sizeof view,
-                 "{\"name\":\"n1\"," MEMBER_ALL ",\"log\":[],\"peers\":[],\"uptime_us\":%u}", 99 + k);
+        cJSON *json = with_field(view_of(view, "n1", "leader", 1, 5, 10), "uptime_us", k == 0 ? "99" : "100");
+        assert_true(cJSON_PrintPreallocated(json, view, sizeof view, false));
+        cJSON_Delete(json);
         const struct fl__seen seen = {.boot = "b0", .next = 1, .view = view};
         assert_true(fl__cluster_view_take(cluster, "n1", &seen));
         cJSON *told = tell(cluster);
@@ -609,7 +634,8 @@ int main(void)
         cmocka_unit_test(test_what_is_no_view_of_that_member_is_refused),
         cmocka_unit_test(test_a_view_without_a_field_or_with_one_of_another_kind_is_refused),
         cmocka_unit_test(test_a_view_with_a_field_twice_is_refused),
-        cmocka_unit_test(test_what_later_versions_tell_may_lack_but_must_be_of_its_kind),
+        cmocka_unit_test(test_the_rates_may_lack_but_must_be_numbers),
+        cmocka_unit_test(test_of_a_member_that_is_too_old_only_the_version_is_shown),
         cmocka_unit_test(test_keys_are_told_by_texts_alone),
         cmocka_unit_test(test_a_longer_uptime_is_no_news),
         cmocka_unit_test(test_a_log_or_peers_without_end_are_refused),

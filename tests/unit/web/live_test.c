@@ -27,7 +27,7 @@ struct site {
     pthread_mutex_t mutex;
     /* Under the mutex: */
     bool is_ending;
-    const char *history;       /* To FAIRLEAD HISTORY; NULL: the member is of a version without that. */
+    const char *history;       /* To FAIRLEAD HISTORY; NULL: the member refuses it. */
     unsigned asked;            /* For that. */
     char first[QUESTION_SIZE]; /* The first such question, */
     char heard[QUESTION_SIZE]; /* and the last one. */
@@ -202,21 +202,6 @@ TEST(test_a_history_that_is_none_is_not_passed_on)
         close(fd);
         usleep(300000); /* Until nobody watches any more. */
     }
-    free(text);
-    close_site(&site);
-}
-
-TEST(test_a_member_without_a_history_is_asked_for_it_once_and_stays_up)
-{
-    struct site site;
-    char *text = calloc(1, TEXT_SIZE), heard[QUESTION_SIZE];
-    open_site(&site);
-    int fd = watch(&site, NULL, text);
-    usleep(5500000);
-    assert_int_equal(times_asked(&site, heard), 1);
-    (void)browser_await(fd, text, TEXT_SIZE, "{\"name\":\"n1\",\"up\":false", 100);
-    assert_null(strstr(text, "{\"name\":\"n1\",\"up\":false"));
-    close(fd);
     free(text);
     close_site(&site);
 }
