@@ -16,6 +16,7 @@
  *
  * Every pair could come from a real group: terms never decrease, two entries with the same index and term
  * have the same logs before them, and the leader's last term is the highest. */
+#include "base/random.h"
 #include "group.h"
 
 #include <stdio.h>
@@ -171,22 +172,13 @@ static void measure_cases(void)
 
 /* ---------------------------------------------------------------------------------------------- at random */
 
-/* SplitMix64. */
-static uint64_t draw(uint64_t *state)
-{
-    uint64_t z = *state += 0x9e3779b97f4a7c15u;
-    z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9u;
-    z = (z ^ z >> 27) * 0x94d049bb133111ebu;
-    return z ^ z >> 31;
-}
-
 /* From 1 to max, small ones and large ones alike. */
 static uint64_t draw_scale(uint64_t *state, uint64_t max)
 {
     uint64_t limit = max;
-    for (uint64_t halvings = draw(state) % 6; halvings > 0 && limit > 1; halvings--)
+    for (uint64_t halvings = fl__random(state) % 6; halvings > 0 && limit > 1; halvings--)
         limit /= 2;
-    return 1 + draw(state) % limit;
+    return 1 + fl__random(state) % limit;
 }
 
 static void make_random(struct pair *pair, uint64_t *state)
@@ -194,14 +186,16 @@ static void make_random(struct pair *pair, uint64_t *state)
     memset(pair, 0, sizeof *pair);
     fl_term term = 1;
     append_both(pair, term, draw_scale(state, COMMON_MAX));
-    for (uint64_t k = draw(state) % 8; k > 0; k--)
+    for (uint64_t k = fl__random(state) % 8; k > 0; k--)
         append_both(pair, ++term, draw_scale(state, RUN_LENGTH_MAX));
     /* The term of the last common entry may go on in one of the two. */
-    if (draw(state) % 2)
-        append(draw(state) % 2 ? &pair->leader : &pair->follower, term, draw_scale(state, RUN_LENGTH_MAX));
+    if (fl__random(state) % 2)
+        append(fl__random(state) % 2 ? &pair->leader : &pair->follower, term,
+               draw_scale(state, RUN_LENGTH_MAX));
     for (uint64_t k = draw_scale(state, TERMS_MAX); k > 0; k--) {
-        term += 1 + draw(state) % 2;
-        append(draw(state) % 2 ? &pair->leader : &pair->follower, term, draw_scale(state, RUN_LENGTH_MAX));
+        term += 1 + fl__random(state) % 2;
+        append(fl__random(state) % 2 ? &pair->leader : &pair->follower, term,
+               draw_scale(state, RUN_LENGTH_MAX));
     }
     append(&pair->leader, term + 1, draw_scale(state, RUN_LENGTH_MAX));
 }

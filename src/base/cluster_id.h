@@ -2,16 +2,12 @@
 #ifndef FL_BASE_CLUSTER_ID_H
 #define FL_BASE_CLUSTER_ID_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "base/hex.h"
 
 /* Returns `out`. */
 static inline char *fl__cluster_id_text(const uint8_t id[16], char out[33])
 {
-    for (size_t k = 0; k < 16; k++) {
-        out[2 * k] = "0123456789abcdef"[id[k] >> 4];
-        out[2 * k + 1] = "0123456789abcdef"[id[k] & 15];
-    }
+    fl__hex_write(id, 16, out);
     out[32] = '\0';
     return out;
 }

@@ -1,6 +1,7 @@
 /* describe.c - describes bytes of an unknown format in one line: see describe.h. */
 #include "base/describe.h"
 
+#include "base/hex.h"
 #include "base/pack_format.h"
 #include "base/search.h"
 
@@ -15,7 +16,7 @@ static size_t escape(unsigned char byte, char *out, size_t size)
 {
     if (byte == '"' || byte == '\\')
         return (size_t)snprintf(out, size, "\\%c", byte);
-    return (size_t)snprintf(out, size, byte >= ' ' && byte <= '~' ? "%c" : "\\x%02x", byte);
+    return (size_t)snprintf(out, size, "%s", FL__ESCAPED((char)byte, ""));
 }
 
 static void describe_bytes(const void *data, size_t size, char *out, size_t out_size)

@@ -3,24 +3,6 @@
 
 #include <stdlib.h>
 
-/* splitmix64 */
-static uint64_t mix(uint64_t z)
-{
-    z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-    z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-    return z ^ z >> 31;
-}
-
-uint64_t fl__random_begin(uint64_t seed)
-{
-    return mix(seed);
-}
-
-uint64_t fl__random(uint64_t *state)
-{
-    return mix(*state += UINT64_C(0x9e3779b97f4a7c15));
-}
-
 uint64_t fl__random_below(uint64_t *state, uint64_t limit)
 {
     return (uint64_t)(((unsigned __int128)fl__random(state) * limit) >> 64);

@@ -6,8 +6,20 @@
 
 #include <fairlead/raft.h>
 
-uint64_t fl__random_begin(uint64_t seed); /* Returns the state from which the numbers are drawn. */
-uint64_t fl__random(uint64_t *state);
+/* Returns the state from which the numbers are drawn. This is the finalizer of splitmix64. */
+static inline uint64_t fl__random_begin(uint64_t seed)
+{
+    seed = (seed ^ seed >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+    seed = (seed ^ seed >> 27) * UINT64_C(0x94d049bb133111eb);
+    return seed ^ seed >> 31;
+}
+
+/* splitmix64. It is inline because libfairlead uses it too, and lacks random.c. */
+static inline uint64_t fl__random(uint64_t *state)
+{
+    return fl__random_begin(*state += UINT64_C(0x9e3779b97f4a7c15));
+}
+
 uint64_t fl__random_below(uint64_t *state, uint64_t limit); /* limit above 0. */
 
 /* A random choice of different ranks below `limit`. */

@@ -13,6 +13,7 @@
  * the sake of its status, and fl__server_obstacle() keeps it from asking its node for anything. */
 #include <fairlead/placement.h>
 
+#include "base/hex.h"
 #include "keyspace/apply/apply.h"
 #include "keyspace/apply/known_answers.h"
 #include "keyspace/eviction/key_use.h"
@@ -299,8 +300,8 @@ static void make_run_id(struct fl_server *server)
     memcpy(&server->reads->seed, random, sizeof server->reads->seed); /* Nothing secret depends on it. */
     memcpy(&server->life->id_seed, random + sizeof server->reads->seed, sizeof server->life->id_seed);
     server->life->id_seed ^= server->reads->seed; /* An engine that repeats one byte gives ids from 1 on. */
-    for (size_t k = 0; k < sizeof random; k++)
-        snprintf(server->settings.run_id + 2 * k, 3, "%02x", random[k]);
+    fl__hex_write(random, sizeof random, server->settings.run_id);
+    server->settings.run_id[2 * sizeof random] = '\0';
 }
 
 static void use_store(struct fl_server *server, struct fl__store *store)

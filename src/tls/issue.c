@@ -2,6 +2,7 @@
  *
  * Keys use the curve P-256: a handshake costs a tenth of one with RSA, and every client supports it. Only
  * keys and serial numbers are random. The head of keys.c specifies the names in a certificate. */
+#include "base/cluster_id.h"
 #include "engine.h"
 #include "user_name.h"
 
@@ -102,16 +103,10 @@ static struct fl__tls_pair *sign(struct fl__tls_pair *pair, const struct fl__tls
     return NULL;
 }
 
-static void write_id(const uint8_t id[16], char out[33])
-{
-    for (size_t k = 0; k < 16; k++)
-        (void)snprintf(out + 2 * k, 3, "%02x", id[k]);
-}
-
 struct fl__tls_pair *fl__tls_make_authority(const uint8_t cluster_id[16], const struct fl__tls_life *life)
 {
     char id[33], name[64], uri[96];
-    write_id(cluster_id, id);
+    fl__cluster_id_text(cluster_id, id);
     (void)snprintf(name, sizeof name, "Fairlead %s", id);
     (void)snprintf(uri, sizeof uri, "URI:fairlead://%s/signer/ca", id);
     struct fl__tls_pair *pair = begin_pair(name, life);
@@ -141,7 +136,7 @@ bool fl__tls_pair_cluster(const struct fl__tls_pair *authority, uint8_t cluster_
 static bool write_names(const struct fl__tls_subject *subject, char out[TEXT_SIZE])
 {
     char id[33];
-    write_id(subject->cluster_id, id);
+    fl__cluster_id_text(subject->cluster_id, id);
     const char *of_client = subject->is_user ? "user" : "client";
     int size = snprintf(out, TEXT_SIZE, "URI:fairlead://%s/%s/%s", id,
                         subject->is_member ? "member" : of_client, subject->name);

@@ -11,6 +11,7 @@
  * Invariant: while `is_aligned`, a key that both snapshots have stands at the same place in both. */
 #include "cli/doctor/divergence.h"
 
+#include "base/hex.h"
 #include "cli/common/value.h"
 #include "cli/query/request.h"
 #include "cli/query/survey.h"
@@ -278,11 +279,8 @@ static void show_key(const struct item *item, char *out, size_t size)
     if (database > 0)
         snprintf(number, sizeof number, "%u:", database);
     size_t used = (size_t)snprintf(out, size, "%s\"", number);
-    for (size_t k = 0; k < item->key_size && k < KEY_SHOWN && used + 8 < size; k++) {
-        unsigned char byte = (unsigned char)item->key[k];
-        bool is_plain = byte >= ' ' && byte < 0x7f && byte != '"' && byte != '\\';
-        used += (size_t)snprintf(out + used, size - used, is_plain ? "%c" : "\\x%02x", byte);
-    }
+    for (size_t k = 0; k < item->key_size && k < KEY_SHOWN && used + 8 < size; k++)
+        used += (size_t)snprintf(out + used, size - used, "%s", FL__ESCAPED(item->key[k], "\"\\"));
     snprintf(out + used, size - used, "%s", item->key_size > KEY_SHOWN ? "...\"" : "\"");
 }
 

@@ -1,6 +1,7 @@
 /* import_count.c - what `import` has copied, and what it has not, in numbers and words. */
 #include "cli/import/import_count.h"
 
+#include "base/hex.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
 #include "cli/common/value.h"
@@ -72,11 +73,8 @@ void fl__show_key(struct fl__word key, unsigned base, char out[FL__NAME_SHOWN_SI
     if (base > 0)
         snprintf(behind, sizeof behind, " (database %u)", base);
     const size_t room = FL__NAME_SHOWN_SIZE - sizeof behind - sizeof "...";
-    for (; at < key.size && used + 4 < room; at++) {
-        const unsigned char byte = (unsigned char)key.text[at];
-        const bool is_plain = byte > ' ' && byte < 127 && byte != '\\';
-        used += (size_t)snprintf(out + used, room - used, is_plain ? "%c" : "\\x%02x", byte);
-    }
+    for (; at < key.size && used + 4 < room; at++)
+        used += (size_t)snprintf(out + used, room - used, "%s", FL__ESCAPED(key.text[at], " \\"));
     snprintf(out + used, FL__NAME_SHOWN_SIZE - used, "%s%s", at < key.size ? "..." : "", behind);
 }
 

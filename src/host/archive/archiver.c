@@ -1,6 +1,7 @@
 /* archiver.c - adds committed entries to an archive: see archiver.h. */
 #include "host/archive/archiver.h"
 
+#include "base/cluster_id.h"
 #include "host/archive/file_writer.h"
 #include "host/archive/history.h"
 #include "host/archive/plan.h"
@@ -112,10 +113,8 @@ static void resume(struct fl__archiver *archiver, const struct fl__history *hist
 static int read_archive(struct fl__archiver *archiver, struct fl_error_report *report)
 {
     const struct fl__archiver_options *own = &archiver->options;
-    char id[2 * sizeof own->cluster_id + 1];
     struct fl__history *history;
-    for (size_t k = 0; k < sizeof own->cluster_id; k++)
-        (void)snprintf(id + 2 * k, 3, "%02x", own->cluster_id[k]);
+    const char *id = FL__ID_TEXT(own->cluster_id);
     const struct fl__history_options options = {.cluster = id, .bases = FL__HISTORY_NEWEST_BASE};
     int result = fl__history_open(&history, own->source_io, own->directory, &options, report);
     if (result != FL_OK)

@@ -4,6 +4,7 @@
  * header, so a file may be renamed. A name counts only if the header cannot be read: the name then says
  * whether the file concerns this cluster, and which entries the archive may have lost. */
 #include "base/array.h"
+#include "base/cluster_id.h"
 #include "host/archive/history.h"
 #include "host/common/report.h"
 #include "host/common/thread_check.h"
@@ -140,10 +141,8 @@ static bool begin_alike(const char *one, const char *other)
 
 static bool has_id(const struct fl__archive_cluster *cluster, const char *digits)
 {
-    char id[2 * sizeof cluster->id + 1];
-    for (size_t k = 0; k < sizeof cluster->id; k++)
-        (void)snprintf(id + 2 * k, 3, "%02x", cluster->id[k]);
-    return strlen(digits) < sizeof id && begin_alike(id, digits);
+    const char *id = FL__ID_TEXT(cluster->id);
+    return strlen(digits) <= strlen(id) && begin_alike(id, digits);
 }
 
 static bool is_wanted(const struct fl__history *history, const struct fl__archive_cluster *cluster)

@@ -3,6 +3,7 @@
  *
  * Nothing here does work of the node's. A file notes in the node what it found; the flush (driver.c) does
  * what follows from that. */
+#include "base/random.h"
 #include "host/net/channel.h"
 #include "host/node/host.h"
 #include "log/log.h"
@@ -77,13 +78,10 @@ uint64_t fl__node_time(struct fl_node *node)
     return fl__clock_now(&node->clock, node->now, node->io->vtable->wall_clock_us(node->io));
 }
 
-/* splitmix64, from a random beginning: nothing secret depends on it. */
+/* The state has a random beginning. Nothing secret depends on it. */
 uint64_t fl__node_seed(struct fl_node *node)
 {
-    uint64_t z = node->random += 0x9e3779b97f4a7c15u;
-    z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9u;
-    z = (z ^ z >> 27) * 0x94d049bb133111ebu;
-    return z ^ z >> 31;
+    return fl__random(&node->random);
 }
 
 /* ---------------------------------------------------------------------------------------------- its state */

@@ -9,6 +9,7 @@
  * applied the same and are asked about the same entries write the same bytes. */
 #include "keyspace/apply/recent_keys.h"
 
+#include "base/hex.h"
 #include "base/utf8.h"
 #include "keyspace/acl/acl.h"
 #include "keyspace/acl/acl_check.h"
@@ -183,7 +184,7 @@ static void write_text(struct fl__reply *out, struct fl__bytes text, size_t size
         if (taken > size_max)
             break;
         if (size == 0)
-            fl__reply_print(out, "\\\\x%02x", (unsigned)(unsigned char)text.data[0]);
+            fl__reply_print(out, "\\%s", FL__ESCAPED(text.data[0], ""));
         else if (text.data[0] == '"' || text.data[0] == '\\')
             fl__reply_raw(out, fl__bytes_of("\\"));
         if (size > 0)

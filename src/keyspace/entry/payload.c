@@ -34,6 +34,7 @@
 #include "keyspace/entry/payload.h"
 
 #include "base/array.h"
+#include "base/hex.h"
 #include "base/search.h"
 #include "base/utf8.h"
 #include "keyspace/entry/command.h"
@@ -629,13 +630,10 @@ static bool is_plain(struct fl__bytes arg)
 /* The character of that size; 0: a byte that is none. */
 static void add_character(struct text *text, const char *data, size_t size)
 {
-    char escaped[5];
     if (size == 0)
-        snprintf(escaped, sizeof escaped, "\\x%02x", (unsigned)(unsigned char)*data);
-    else
-        snprintf(escaped, sizeof escaped, "\\%c", *data);
-    if (size == 0 || *data == '"' || *data == '\\')
-        add_text(text, escaped);
+        add_text(text, FL__ESCAPED(*data, ""));
+    else if (*data == '"' || *data == '\\')
+        add_text(text, (char[]){'\\', *data, '\0'});
     else
         add_piece(text, (struct fl__bytes){data, size});
 }

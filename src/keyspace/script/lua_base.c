@@ -5,6 +5,7 @@
  *
  * fl__sandbox_open() makes the image that every script starts from. Legacy scripts can see its addresses, so
  * it must allocate exactly as it does now. */
+#include "base/random.h"
 #include "keyspace/script/lua_hooks.h"
 #include "keyspace/script/lua_internals.h"
 #include "keyspace/script/sandbox.h"
@@ -157,10 +158,7 @@ int fl__sandbox_rand(void)
         block->random = (block->random * UINT64_C(0x5deece66d) + 11) & ((UINT64_C(1) << 48) - 1);
         return (int)(block->random >> 17);
     }
-    uint64_t z = block->random += UINT64_C(0x9e3779b97f4a7c15);
-    z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-    z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-    return (int)((z ^ z >> 31) >> 33);
+    return (int)(fl__random(&block->random) >> 33);
 }
 
 void fl__sandbox_srand(unsigned seed)

@@ -5,6 +5,7 @@
  * Raft. */
 #include "admin/monitor/jobs.h"
 #include "admin/monitor/placement_status.h"
+#include "base/cluster_id.h"
 #include "io/process.h"
 #include "keyspace/keyspace.h"
 #include "keyspace/store/cluster_settings.h"
@@ -254,9 +255,9 @@ static void add_replication(struct info *info)
 {
     const struct fl__overview *overview = &info->overview;
     struct fl__places places;
-    char replication_id[41] = "";
-    for (int k = 0; k < 20; k++) /* One history, that of the cluster; its identity is shorter than Redis'. */
-        snprintf(replication_id + 2 * k, 3, "%02x", k < 16 ? overview->common.node.cluster_id[k] : 0);
+    char replication_id[41]; /* One history, that of the cluster; its identity is shorter than Redis'. */
+    snprintf(replication_id, sizeof replication_id, "%s00000000",
+             FL__ID_TEXT(overview->common.node.cluster_id));
     fl__places_of(info->server, &overview->common.node, &places);
     if (info->server->options.is_standalone)
         fl__places_keep_self(&places);

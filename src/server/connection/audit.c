@@ -9,6 +9,7 @@
  * and errors of these commands end before the argument that they quote. */
 #include "server/connection/audit.h"
 
+#include "base/hex.h"
 #include "base/text_list.h"
 #include "keyspace/acl/acl_file.h"
 #include "keyspace/entry/payload.h"
@@ -71,13 +72,8 @@ static void put(struct text *text, const char *piece)
 
 static void put_escaped(struct text *text, struct fl__bytes bytes, bool keeps_spaces)
 {
-    for (size_t k = 0; k < bytes.size && !text->is_cut; k++) {
-        const unsigned char c = (unsigned char)bytes.data[k];
-        char piece[5] = {(char)c};
-        if (c < ' ' || c > '~' || c == '"' || c == '\\' || (c == ' ' && !keeps_spaces))
-            (void)snprintf(piece, sizeof piece, "\\x%02x", c);
-        put(text, piece);
-    }
+    for (size_t k = 0; k < bytes.size && !text->is_cut; k++)
+        put(text, FL__ESCAPED(bytes.data[k], keeps_spaces ? "\"\\" : "\"\\ "));
 }
 
 static bool begins_with(struct fl__bytes bytes, const char *start)

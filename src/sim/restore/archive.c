@@ -5,6 +5,7 @@
  * has many syncs and files. */
 #include "sim/restore/archive.h"
 
+#include "base/cluster_id.h"
 #include "host/archive/archiver.h"
 #include "host/node/faults.h"
 #include "host/node/host.h"
@@ -131,19 +132,13 @@ static void tell(const struct fl__sim_archive *archive, bool is_detail, const ch
     fl__life_tell(&archive->life->nodes[archive->node], "user", is_detail, text);
 }
 
-static void write_cluster_id(const struct fl_sim_life *life, char out[33])
-{
-    for (size_t k = 0; k < sizeof life->cluster_id; k++)
-        (void)snprintf(out + 2 * k, 3, "%02x", life->cluster_id[k]);
-}
-
 /* ------------------------------------------------------------------------------------------------- audits */
 
 int fl__archive_open_history(struct fl_sim_life *life, struct fl_io *io, bool is_node,
                              struct fl__archive_judge *judge, struct fl_error_report *report)
 {
     char id[33];
-    write_cluster_id(life, id);
+    fl__cluster_id_text(life->cluster_id, id);
     *judge = (struct fl__archive_judge){
         .life = life, .log = &life->archive->log, .wall_base_us = life->archive->wall_base_us};
     const struct fl__history_options options = {.cluster = is_node ? NULL : id};
@@ -282,7 +277,7 @@ static void save_backup(struct fl__sim_archive *archive)
             archive->snapshot_at = fl__life_now(life) + SNAPSHOT_PAUSE_US;
         return;
     }
-    write_cluster_id(life, id);
+    fl__cluster_id_text(life->cluster_id, id);
     (void)snprintf(path, sizeof path, DIRECTORY "/fairlead-20260101T000000Z-%.8s-%" PRIu64 ".backup", id,
                    index);
     if (!fl__disk_bytes(archive->disk, path, &unused))
