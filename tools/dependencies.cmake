@@ -44,6 +44,7 @@ if(FL_TLS OR NOT FL_LIBRARY_ONLY)
 endif()
 if(NOT FL_LIBRARY_ONLY)
     fl_find(microhttpd libmicrohttpd needs_server "libmicrohttpd (Debian: libmicrohttpd-dev, Fedora: libmicrohttpd-devel)")
+    fl_find(libmd libmd needs_server "libmd (Debian: libmd-dev, Fedora: libmd-devel)")
     fl_find(zstd libzstd>=1.4 needs_server "libzstd 1.4 or later (Debian: libzstd-dev, Fedora: libzstd-devel)")
     # libunistring has no file for pkg-config.
     find_path(FL_UNISTRING_INCLUDE uniwidth.h DOC "Where the headers of libunistring are")

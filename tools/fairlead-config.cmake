@@ -5,7 +5,7 @@
 #   fairlead::fairlead-static  static      libuv, libxxhash
 #   fairlead::tls              tls
 #   fairlead::tls-static       tls-static  libuv, libxxhash, openssl
-#   fairlead::sim              sim         libxxhash; libcjson if it was built with the system's
+#   fairlead::sim              sim         libxxhash; libmd if it has the server; libcjson if it was built with the system's
 include(${CMAKE_CURRENT_LIST_DIR}/fairlead-targets.cmake)
 set(fairlead_shared_FOUND TRUE)
 
@@ -15,6 +15,7 @@ if(PkgConfig_FOUND)
     pkg_check_modules(libuv QUIET IMPORTED_TARGET libuv)
     pkg_check_modules(xxhash QUIET IMPORTED_TARGET libxxhash)
     pkg_check_modules(cjson QUIET IMPORTED_TARGET libcjson)
+    pkg_check_modules(libmd QUIET IMPORTED_TARGET libmd)
     pkg_check_modules(openssl QUIET IMPORTED_TARGET openssl>=3)
 endif()
 if(TARGET Threads::Threads AND TARGET PkgConfig::libuv AND TARGET PkgConfig::xxhash)
@@ -31,6 +32,7 @@ if(fairlead_tls_FOUND AND fairlead_static_FOUND AND TARGET PkgConfig::openssl)
     set(fairlead_tls-static_FOUND TRUE)
 endif()
 if(TARGET Threads::Threads AND TARGET PkgConfig::xxhash AND (TARGET PkgConfig::cjson OR NOT "@sim_requires@" MATCHES libcjson)
+   AND (TARGET PkgConfig::libmd OR NOT "@sim_requires@" MATCHES libmd)
    AND EXISTS ${CMAKE_CURRENT_LIST_DIR}/fairlead-sim-targets.cmake)
     include(${CMAKE_CURRENT_LIST_DIR}/fairlead-sim-targets.cmake)
     set(fairlead_sim_FOUND TRUE)

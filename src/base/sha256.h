@@ -5,7 +5,8 @@
 #include "base/number.h"
 
 #define FL__SHA256_SIZE 32
-#define FL__SHA256_TEXT_SIZE 64                                              /* In hexadecimal digits. */
+#define FL__SHA256_TEXT_SIZE 64 /* In hexadecimal digits. */
+void fl__sha256(struct fl__bytes data, uint8_t out[FL__SHA256_SIZE]);
 void fl__sha256_text(struct fl__bytes data, char out[FL__SHA256_TEXT_SIZE]); /* Not terminated. */
 bool fl__sha256_is_text(struct fl__bytes text); /* 64 hexadecimal digits, in lower case. */
 /* Compares two hashes in a time that tells nothing about them. */

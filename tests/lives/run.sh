@@ -11,7 +11,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 # The floors of libfairlead-sim. They become an archive, from which the linker takes what the simulator uses.
 sources=$(find src tests/lives -name '*.c' | grep -vE '^src/(cli|playground|tls|web)/')
-libraries="-lxxhash -lcjson -lpthread -lm"
+libraries="-lxxhash -lcjson -lmd -lpthread -lm"
 lua=$PWD/build/lua # As the build has made them (tools/lua).
 lua_headers=$(sed -n 's/^FL_LUA_INCLUDE:[A-Z]*=//p' build/CMakeCache.txt)
 first= passed=0 failed=0

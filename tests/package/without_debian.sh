@@ -28,7 +28,7 @@ if [ $# = 1 ]; then
     chmod 755 "$scratch"
     quietly sh tests/package/sources.sh "$root/build/archives"
     quietly micromamba create -y -p "$scratch/conda" --override-channels -c conda-forge gcc cmake ninja pkg-config libuv xxhash \
-        openssl libmicrohttpd libunistring zstd
+        openssl libmd libmicrohttpd libunistring zstd
     mkdir "$scratch/source" "$scratch/home"
     git ls-files -z | xargs -0 cp -P --parents -t "$scratch/source"
     chown nobody "$scratch/home"

@@ -27,7 +27,7 @@ quietly() {
 answer() { # VARIANT RUNNER OPTION...
     tree=$out/$1 runner=$2
     shift 2
-    quietly cmake -G Ninja -S "${project%/*}" -B "$tree" -DCMAKE_C_FLAGS="${CFLAGS:--O2}" "$@"
+    quietly cmake -G Ninja -S "${project%/*}" -B "$tree" -DCMAKE_C_FLAGS="${CFLAGS:--O2}" -DLIBMD="$out/libmd/libmd-1.0.4" "$@"
     quietly cmake --build "$tree" -j"${JOBS:-$(nproc)}"
     for level in "$(level FL__JSON_ARRAYS_LEVEL)" "$(level FL__SCRIPT_LEVEL)"; do
         $runner "$tree/apply" "$level" <"$out/calls"
@@ -37,6 +37,7 @@ answer() { # VARIANT RUNNER OPTION...
 mkdir -p "$out"
 tools/install-packages build platforms musl aarch64
 quietly sh tests/package/sources.sh "$PWD/build/archives"
+[ -d "$out/libmd/libmd-1.0.4" ] || quietly tools/debian-source "$out/libmd" libmd
 node tests/platforms/alike/calls.mjs >"$out/calls"
 answer debian env -DFL_LUA_INCLUDE=/usr/include/lua5.1 -DFL_LUA_LIBRARY="$(gcc -print-file-name=liblua5.1.a)" \
     -DFL_LUA_CJSON="$(gcc -print-file-name=liblua5.1-cjson.a)"

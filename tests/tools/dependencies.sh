@@ -64,7 +64,7 @@ names_all() {
     (
         export PKG_CONFIG_LIBDIR="$scratch/none" PKG_CONFIG_PATH=
         refuses "--fresh -DFL_GZIP=OFF -DFL_UNISTRING_LIBRARY=OFF -DCMAKE_PROJECT_INCLUDE=$scratch/small.cmake" 64-bit \
-            "libuv 1.44" xxhash-devel OpenSSL libmicrohttpd libunistring libzstd gzip cJSON-1.7.19 inih-r55 -DFL_LIBRARY_ONLY=ON
+            "libuv 1.44" xxhash-devel OpenSSL libmd-devel libmicrohttpd libunistring libzstd gzip cJSON-1.7.19 inih-r55 -DFL_LIBRARY_ONLY=ON
     )
 }
 

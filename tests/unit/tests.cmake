@@ -170,5 +170,5 @@ if(TARGET scarcity_test)
     list(JOIN scarce "," scarce_joined)
     set_property(TARGET scarcity_test PROPERTY LINK_LIBRARIES fl_test_settings
         "$<LINK_GROUP:RESCAN,fl_test_support,fl_core,fl_scenario,fl_io,fl_client,fl_replica,fl_sim,${scarce_joined}>"
-        PkgConfig::cmocka PkgConfig::xxhash PkgConfig::cjson PkgConfig::microhttpd m)
+        PkgConfig::cmocka PkgConfig::xxhash PkgConfig::cjson PkgConfig::libmd PkgConfig::microhttpd m)
 endif()

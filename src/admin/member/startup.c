@@ -9,7 +9,6 @@
  *       added with it. Entries are given up only for the cluster that has sent them, or for a successor. */
 #include "admin/member/startup.h"
 
-#include "base/sha256.h"
 #include "host/common/options.h"
 #include "host/common/report.h"
 #include "host/members/discovery_rules.h"
@@ -19,8 +18,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-_Static_assert(FL__JOIN_HASH_SIZE == FL__SHA256_TEXT_SIZE, "a login has room for the hash");
 
 #define STEP_US ((fl_time_us)20000)
 #define EXAMINE_US ((fl_time_us)250000)
@@ -115,13 +112,6 @@ static void enter_phase(struct fl__startup *startup, enum fl__startup_phase phas
 }
 
 /* ---------------------------------------------------------------------------------- before the node opens */
-
-void fl__startup_show_login(struct fl__startup_settings *settings, const char *password)
-{
-    settings->login = (struct fl__join_login){.is_shown = true};
-    if (password && password[0] != '\0')
-        fl__sha256_text(fl__bytes_of(password), settings->login.hash);
-}
 
 int fl__startup_begin(struct fl__startup *startup, struct fl_io *io, const struct fl_node_options *options,
                       const struct fl__startup_settings *settings, struct fl_error_report *report)

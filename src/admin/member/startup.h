@@ -29,7 +29,7 @@ struct fl__startup_settings {
      * it gives no address hints, and a cluster that turns the node away ends the discovery. */
     bool has_only_contacts;
     bool only_adds;              /* The node does not replace a member of its name. */
-    struct fl__join_login login; /* A server's: see fl__startup_show_login(). */
+    struct fl__join_login login; /* Only a server shows one. */
     /* The reason for the node's wait has changed. Empty: it does not wait. May be NULL. */
     void (*on_waiting)(void *context, const char *why);
     void *context;
@@ -65,8 +65,6 @@ struct fl__startup {
     fl_time_us waiting_since, reason_since, warn_at;
 };
 
-/* Makes the node join as a server, with its certificate or else this password, which may be NULL. */
-void fl__startup_show_login(struct fl__startup_settings *settings, const char *password);
 /* Waits for the disk. The settings and options->directory must outlive the startup. Errors: those of
  * fl_discovery_start(). */
 FL_MUST_USE int fl__startup_begin(struct fl__startup *startup, struct fl_io *io,

@@ -7,6 +7,7 @@
 
 #include <fairlead/server.h>
 
+#include "base/sha256.h"
 #include "cli/common/settings.h"
 #include "cli/serve/crash_file.h"
 #include "cli/serve/join.h"
@@ -17,6 +18,8 @@
 #include <stdio.h>
 #include <string.h>
 
+_Static_assert(FL__JOIN_HASH_SIZE == FL__SHA256_TEXT_SIZE, "a login has room for the hash");
+
 #define JOINING_US ((fl_time_us)50000)
 #define WATCH_US ((fl_time_us)250000)
 
@@ -26,6 +29,13 @@ static void on_waiting(void *context, const char *why)
     const struct fl__member_list *list = context;
     fl_server_set_waiting(list->server, why);
     fl__notify_waiting(why);
+}
+
+void fl__member_list_show_login(struct fl__member_list *list, const char *password)
+{
+    list->listed.login = (struct fl__join_login){.is_shown = true};
+    if (password != NULL && password[0] != '\0')
+        fl__sha256_text(fl__bytes_of(password), list->listed.login.hash);
 }
 
 static void read_settings(struct fl__member_list *list)
@@ -39,7 +49,7 @@ static void read_settings(struct fl__member_list *list)
     listed->is_learner = fl__settings_flag(settings, "learner");
     listed->accepts_joins = !fl__serve_is_for_redis(settings);
     if (fl__serve_is_for_redis(settings))
-        fl__startup_show_login(listed, list->password);
+        fl__member_list_show_login(list, list->password);
     listed->on_waiting = on_waiting;
     listed->context = list;
 }

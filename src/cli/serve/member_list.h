@@ -31,6 +31,8 @@ struct fl__member_list {
     char unlisted[512];
 };
 
+/* Makes the node join as a server, with its certificate or else this password, which may be NULL. */
+void fl__member_list_show_login(struct fl__member_list *list, const char *password);
 /* Between fl_server_listen() and fl_server_load(): if the directory is unused, lets the engine run until the
  * node may bootstrap or join, and sets its options; or until the directory is filled. Errors: FL_ESTOPPED (a
  * signal), FL_EREFUSED (the members of --join turn the node away), and those of fl_discovery_start(). */

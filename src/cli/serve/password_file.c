@@ -77,7 +77,7 @@ static void on_posted(void *context)
         free(file->current);
         file->current = file->next;
         if (file->list->listed.login.is_shown)
-            fl__startup_show_login(&file->list->listed, file->current);
+            fl__member_list_show_login(file->list, file->current);
     }
     file->next = NULL;
     __atomic_store_n(&file->is_posted, false, __ATOMIC_RELEASE);

@@ -18,7 +18,8 @@ struct fl__listed_cluster {
     fl_time_us quiet_us;   /* See struct fl_discovery_options. */
     uint32_t members;      /* The nodes that should be voters, as bits. */
     fl_time_us work_at;
-    const char *password; /* A valid one, which joining nodes show; NULL: the cluster needs none. */
+    /* Of a valid password, which joining nodes show; empty: the cluster needs none. */
+    char password_hash[FL__JOIN_HASH_SIZE + 1];
 
     /* What the operator knows, and the rules rely on. */
     bool was_whole;                       /* All first members have been voters at once. */

@@ -10,10 +10,16 @@
 
 /* -------------------------------------------------------------------------------------------- the startup */
 
+static void show_login(struct fl__startup_settings *settings, const struct fl__listed_cluster *list)
+{
+    settings->login.is_shown = true;
+    memcpy(settings->login.hash, list->password_hash, sizeof settings->login.hash);
+}
+
 void fl__listed_node_use_password(struct fl__life_node *node)
 {
     struct fl__listed_node *process = node->listed;
-    fl__startup_show_login(&process->settings, node->life->member_list->password);
+    show_login(&process->settings, node->life->member_list);
     if (fl__listed_node_is_discovering(node))
         fl__discovery_sightings(process->startup.discovery)->login = process->settings.login;
 }
@@ -29,7 +35,7 @@ static void read_list(struct fl__life_node *node)
         .is_learner = (list->learners >> node->number & 1) && !fl__life_is_witness(node),
         .accepts_joins = true, /* For a bare node. A server has installed its gate before. */
     };
-    fl__startup_show_login(settings, list->password);
+    show_login(settings, list);
     fl__life_members(node->life, settings->members);
     node->listed->edition = list->edition;
     if (node == &list->namesake && list->lists_namesake)

@@ -18,6 +18,7 @@
  * valid while that list has it, whatever the file of the client's node says. */
 #include "sim/workloads/logins.h"
 
+#include "base/sha256.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
 #include "sim/nodes/listed_cluster.h"
@@ -47,8 +48,11 @@ static fl_time_us now_of(const struct fl__logins *logins)
 
 static void give_to_joining_nodes(const struct fl__logins *logins, const char *password)
 {
-    if (logins->redis->life->member_list)
-        logins->redis->life->member_list->password = password;
+    struct fl__listed_cluster *list = logins->redis->life->member_list;
+    if (list && password)
+        fl__sha256_text(fl__bytes_of(password), list->password_hash);
+    else if (list)
+        memset(list->password_hash, 0, sizeof list->password_hash);
 }
 
 static bool is_reset(uint32_t password)
