@@ -15,6 +15,7 @@
 
 #include <microhttpd.h>
 #include <netdb.h>
+#include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,7 @@
 #include <sys/socket.h>
 
 #define SCHEME "Basic "
+#define BASE64_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
 struct visit {
     struct fl__state state;
@@ -34,31 +36,17 @@ struct visit {
 
 /* ------------------------------------------------------------------------------------------- what he says */
 
-/* The value of a digit of base64; -1: it is none. */
-static int digit_of(char letter)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    const char *at = letter != '\0' ? strchr(digits, letter) : NULL;
-    return at != NULL ? (int)(at - digits) : -1;
-}
-
-/* How many bytes; -1: it is no base64, or too long. */
+/* Returns the number of bytes; -1: the text is not padded base64, or is too long. EVP_DecodeBlock() takes '='
+ * for a digit, wherever it stands, so the padding is checked and left out here. */
 static int decode(const char *text, char *out, size_t out_size)
 {
-    size_t size = 0;
-    unsigned bits = 0, count = 0;
-    for (; digit_of(*text) >= 0; text++) {
-        bits = bits << 6 | (unsigned)digit_of(*text);
-        count += 6;
-        if (count < 8)
-            continue;
-        count -= 8;
-        if (size == out_size)
-            return -1;
-        out[size++] = (char)(bits >> count & 0xff);
-    }
-    text += strspn(text, "=");
-    return text[strspn(text, " \t")] == '\0' ? (int)size : -1;
+    const size_t digit_count = strspn(text, BASE64_DIGITS), padding = strspn(text + digit_count, "=");
+    const size_t length = digit_count + padding;
+    const char *rest = text + length;
+    if (padding > 2 || rest[strspn(rest, " \t")] != '\0' || length / 4 * 3 > out_size)
+        return -1;
+    const int size = EVP_DecodeBlock((unsigned char *)out, (const unsigned char *)text, (int)length);
+    return size < 0 ? -1 : (int)(digit_count * 3 / 4);
 }
 
 /* "web:10.0.0.9:51234"; without an address, "web". */

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -20,26 +21,14 @@ static bool take(const char **at, char wanted)
     return is_there;
 }
 
-static bool take_number(const char **at, unsigned digits, int max, int *out)
+/* The fields must take `size` characters. strptime() alone would read a truncated 13:50 as 13:05. */
+static bool take_fields(const char **at, const char *format, ptrdiff_t size, struct tm *out)
 {
-    *out = 0;
-    for (unsigned k = 0; k < digits; k++, (*at)++) {
-        if (!isdigit((unsigned char)**at))
-            return false;
-        *out = 10 * *out + (**at - '0');
-    }
-    return *out <= max;
-}
-
-static bool take_day(const char **at, struct tm *out)
-{
-    int year, month;
-    if (!take_number(at, 4, 9999, &year) || !take(at, '-') || !take_number(at, 2, 12, &month) ||
-        !take(at, '-'))
+    const char *end = strptime(*at, format, out);
+    if (end == NULL || end - *at != size)
         return false;
-    out->tm_year = year - 1900;
-    out->tm_mon = month - 1;
-    return take_number(at, 2, 31, &out->tm_mday) && year >= 1970;
+    *at = end;
+    return true;
 }
 
 static bool take_fraction(const char **at, int64_t *fraction_us)
@@ -57,11 +46,11 @@ static bool take_fraction(const char **at, int64_t *fraction_us)
 
 static bool take_time(const char **at, struct tm *out, int64_t *fraction_us)
 {
-    if (!take_number(at, 2, 23, &out->tm_hour) || !take(at, ':') || !take_number(at, 2, 59, &out->tm_min))
+    if (!take_fields(at, "%H:%M", 5, out))
         return false;
     if (!take(at, ':'))
         return true;
-    if (!take_number(at, 2, 59, &out->tm_sec))
+    if (!take_fields(at, "%S", 2, out) || out->tm_sec > 59)
         return false;
     const bool has_fraction = take(at, '.') || take(at, ','); /* `date -Ins` prints a comma. */
     return !has_fraction || take_fraction(at, fraction_us);
@@ -70,16 +59,16 @@ static bool take_time(const char **at, struct tm *out, int64_t *fraction_us)
 /* Reads the whole text as a zone: by how many seconds it is ahead of UTC. */
 static bool read_zone(const char *text, int64_t *ahead_s)
 {
-    int hours, minutes = 0;
+    struct tm zone = {0};
     if (strcasecmp(text, "Z") == 0 || strcasecmp(text, "UTC") == 0)
         return true;
     const bool is_behind = take(&text, '-');
-    if ((!is_behind && !take(&text, '+')) || !take_number(&text, 2, 23, &hours))
+    if ((!is_behind && !take(&text, '+')) || !take_fields(&text, "%H", 2, &zone))
         return false;
     const bool has_minutes = take(&text, ':') || *text != '\0';
-    if (has_minutes && !take_number(&text, 2, 59, &minutes))
+    if (has_minutes && !take_fields(&text, "%M", 2, &zone))
         return false;
-    *ahead_s = (is_behind ? -1 : 1) * (int64_t)(3600 * hours + 60 * minutes);
+    *ahead_s = (is_behind ? -1 : 1) * (int64_t)(3600 * zone.tm_hour + 60 * zone.tm_min);
     return *text == '\0';
 }
 
@@ -87,7 +76,7 @@ enum fl__moment_reading fl__moment_parse(const char *text, uint64_t *wall_us)
 {
     struct tm parts = {0};
     int64_t fraction_us = 0, ahead_s = 0;
-    if (!take_day(&text, &parts))
+    if (!take_fields(&text, "%Y-%m-%d", 10, &parts))
         return FL__MOMENT_INVALID;
     const bool has_time = take(&text, 'T') || take(&text, ' ');
     if (has_time ? !take_time(&text, &parts, &fraction_us) : *text != '\0')
@@ -100,7 +89,7 @@ enum fl__moment_reading fl__moment_parse(const char *text, uint64_t *wall_us)
     const int64_t seconds = (int64_t)timegm(&parts) - ahead_s;
     /* timegm() turns 30 February into a day of March, and fails beyond the range of time_t. */
     const bool day_exists = parts.tm_mday == written.tm_mday && parts.tm_mon == written.tm_mon;
-    if (!day_exists || seconds < 0 || seconds + ahead_s == -1)
+    if (!day_exists || seconds < 0 || seconds + ahead_s < 0)
         return FL__MOMENT_INVALID;
     *wall_us = (uint64_t)(seconds * SECOND_US + fraction_us);
     return has_zone ? FL__MOMENT_VALID : FL__MOMENT_LACKS_ZONE;

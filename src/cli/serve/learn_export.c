@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -46,17 +47,13 @@ static struct fl__bytes embedded(const char *path)
     return file;
 }
 
-/* A policy names a script by its SHA-256 in base64. Three hexadecimal digits are two digits of base64. */
+/* A policy names a script by its SHA-256 in base64. */
 static void print_script_hash(FILE *out, struct fl__bytes script)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    char hash[FL__SHA256_TEXT_SIZE + 2];
-    memset(hash, '0', sizeof hash);
-    fl__sha256_text(script, hash);
-    for (size_t k = 0; k < sizeof hash; k += 3) {
-        unsigned long bits = strtoul((char[]){hash[k], hash[k + 1], hash[k + 2], '\0'}, NULL, 16);
-        fprintf(out, "%c%c", digits[bits >> 6], k + 3 < sizeof hash ? digits[bits & 63] : '=');
-    }
+    uint8_t hash[FL__SHA256_SIZE];
+    unsigned char text[(sizeof hash + 2) / 3 * 4 + 1];
+    fl__sha256(script, hash);
+    fprintf(out, "%.*s", EVP_EncodeBlock(text, hash, sizeof hash), (const char *)text);
 }
 
 /* The page, with the policy that the web port sends as a header, and with web/exported.js. Both come before

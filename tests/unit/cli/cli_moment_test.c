@@ -57,6 +57,8 @@ TEST(test_other_texts_are_no_dates)
                                  "2027-13-04T13:05Z",
                                  "2027-01-00T13:05Z",
                                  "2027-01-04Z",
+                                 "2027-02-31T13:05Z",
+                                 "2027-01-04T13:5Z",
                                  "2027-01-04T13Z",
                                  "2027-01-04T24:00Z",
                                  "2027-01-04T13:60Z",
@@ -69,6 +71,7 @@ TEST(test_other_texts_are_no_dates)
                                  "2027-01-04T13:05+01:000",
                                  "2027-01-04T13:05Zx",
                                  "1969-12-31T23:59Z",
+                                 "1969-12-31T23:59-01:00",
                                  "1970-01-01T00:30+01:00"};
     for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
         expect_moment(texts[k], FL__MOMENT_INVALID, 0);

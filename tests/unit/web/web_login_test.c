@@ -202,6 +202,11 @@ TEST(test_who_has_no_password_sees_only_what_machines_look_at)
     expect_answer(&site, "/live", "Authorization: Bearer YW5uOnB3\r\n", 401, "");
     expect_answer(&site, "/live", "Authorization: Basic YW5u\r\n", 401, ""); /* No colon. */
     expect_answer(&site, "/live", "Authorization: Basic YW5u!\r\n", 401, "");
+    /* "ann:pw", with digits after padding, too much padding, an incomplete group, and a second word. */
+    expect_answer(&site, "/live", "Authorization: Basic YW5uOnB3=AAA\r\n", 401, "");
+    expect_answer(&site, "/live", "Authorization: Basic YW5uOnB3A===\r\n", 401, "");
+    expect_answer(&site, "/live", "Authorization: Basic YW5uOnB3A\r\n", 401, "");
+    expect_answer(&site, "/live", "Authorization: Basic YW5uOnB3 AAAA\r\n", 401, "");
     assert_false(was_heard(&site, "AUTH"));
     static const char *const open[] = {"/livez", "/readyz", "/metrics",   "/status.json",
                                        "/help",  "/learn",  "/mode.json", "/web/main.js"};
