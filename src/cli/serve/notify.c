@@ -10,41 +10,34 @@
 #include <fairlead/server.h>
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
-
-#ifdef FL_SYSTEMD
-#include <systemd/sd-daemon.h>
-#else
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-/* The same in few lines, for a program that is linked without shared libraries: a message is one datagram. */
-static int sd_notify(int unset_environment, const char *state)
+#define LOOK_US 200000u
+
+/* A message is one datagram, as sd_notify(3) specifies. The static program cannot link libsystemd. */
+static void notify_manager(const char *state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const char *path = getenv("NOTIFY_SOCKET");
-    size_t length = path == NULL ? 0 : strlen(path);
-    (void)unset_environment;
+    const size_t length = path == NULL ? 0 : strlen(path);
     if (length < 2 || length >= sizeof address.sun_path || (path[0] != '/' && path[0] != '@'))
-        return 0;
+        return;
     memcpy(address.sun_path, path, length);
     if (path[0] == '@') /* A name that is no file begins with a zero byte. */
         address.sun_path[0] = '\0';
-    int channel = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const int channel = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (channel < 0)
-        return -1;
-    socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
-    ssize_t sent = sendto(channel, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&address, size);
+        return;
+    const socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
+    (void)sendto(channel, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&address, size);
     close(channel);
-    return sent < 0 ? -1 : 1;
 }
-#endif
-
-#define LOOK_US 200000u
 
 static const char *name_role(const struct fl_node_status *status)
 {
@@ -72,7 +65,7 @@ void fl__notify_status(const struct fl_node_status *status, char *out, size_t si
 
 void fl__notify_loading(void)
 {
-    sd_notify(0, "STATUS=reading its log");
+    notify_manager("STATUS=reading its log");
 }
 
 void fl__notify_waiting(const char *why)
@@ -80,7 +73,7 @@ void fl__notify_waiting(const char *why)
     char message[600];
     snprintf(message, sizeof message, "STATUS=%.*s", (int)strcspn(why, "\n"), why);
     if (why[0] != '\0')
-        sd_notify(0, message);
+        notify_manager(message);
 }
 
 static void on_look(struct fl_io_op *op);
@@ -106,7 +99,7 @@ static void look(struct fl__notify *notify)
     snprintf(message, sizeof message, "%sSTATUS=%s", is_ready && !notify->was_ready ? "READY=1\n" : "", text);
     notify->was_ready = notify->was_ready || is_ready;
     memcpy(notify->said, text, sizeof text);
-    sd_notify(0, message);
+    notify_manager(message);
 }
 
 static void on_look(struct fl_io_op *op)
@@ -133,5 +126,5 @@ void fl__notify_stop(struct fl__notify *notify)
     notify->server = NULL;
     notify->io->vtable->cancel(notify->io, &notify->timer);
     if (!notify->starts_again)
-        sd_notify(0, "STOPPING=1\nSTATUS=stopping");
+        notify_manager("STOPPING=1\nSTATUS=stopping");
 }
