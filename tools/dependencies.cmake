@@ -1,6 +1,6 @@
 # Finds what the build needs, and names all that is lacking in one message.
 #
-# Only a build of the program needs the server's libraries, and gets the source of four of them where they are missing. As part
+# Only a build of the program needs the server's libraries, and gets the source of three of them where they are missing. As part
 # of another project, Fairlead uses those that the system has, and downloads nothing.
 set(lacking "")
 set(lacking_sources "")
@@ -70,7 +70,6 @@ if(NOT FL_LIBRARY_ONLY)
     set(has_lua FALSE)
     if(NOT (needs_server AND FL_FROM_SOURCE))
         fl_find(cjson libcjson)
-        fl_find(inih inih)
         find_path(FL_LUA_INCLUDE lua.h PATH_SUFFIXES lua5.1 lua51 lua-5.1 DOC "Where the headers of Lua 5.1 are")
         find_library(FL_LUA_LIBRARY NAMES liblua5.1.a liblua51.a liblua-5.1.a DOC "The static library of Lua 5.1")
         find_library(FL_LUA_CJSON NAMES liblua5.1-cjson.a DOC "The static library of lua-cjson, for Lua 5.1")
@@ -86,11 +85,9 @@ if(needs_server)
         fl_source(lua)
         fl_source(lua_cjson)
     endif()
-    foreach(library cjson inih)
-        if(NOT TARGET PkgConfig::${library})
-            fl_source(${library})
-        endif()
-    endforeach()
+    if(NOT TARGET PkgConfig::cjson)
+        fl_source(cjson)
+    endif()
 endif()
 
 if(lacking OR lacking_sources)
@@ -102,7 +99,7 @@ if(lacking OR lacking_sources)
     if(lacking_sources)
         string(APPEND text "The build could not get these sources:\n${lacking_sources}Put these files into a directory, and give its absolute path with "
                "-DFL_SOURCES=DIRECTORY. If that option was never given, the environment variable FL_SOURCES does the same. On Debian, the "
-               "packages liblua5.1-0-dev, lua-cjson-dev, libcjson-dev and libinih-dev take their place, with -DFL_FROM_SOURCE=OFF.\n")
+               "packages liblua5.1-0-dev, lua-cjson-dev and libcjson-dev take their place, with -DFL_FROM_SOURCE=OFF.\n")
     endif()
     if(needs_server)
         string(APPEND text "-DFL_LIBRARY_ONLY=ON builds the library alone, which needs only pkg-config, libuv and xxHash.")
@@ -110,23 +107,15 @@ if(lacking OR lacking_sources)
     message(FATAL_ERROR "${text}")
 endif()
 
-# A library of one file takes the place of the system's, under the same target name.
-function(fl_bundle name source header included_as)
-    set(headers ${PROJECT_BINARY_DIR}/sources/include)
-    configure_file(${${name}_source}/${header} ${headers}/${included_as} COPYONLY)
-    add_library(bundled_${name} STATIC ${${name}_source}/${source})
-    target_include_directories(bundled_${name} SYSTEM INTERFACE ${headers})
-    target_compile_options(bundled_${name} PRIVATE -w)
-    target_link_libraries(bundled_${name} PRIVATE m)
-    set_target_properties(bundled_${name} PROPERTIES EXPORT_COMPILE_COMMANDS OFF) # The linters read only Fairlead's files.
-    add_library(PkgConfig::${name} ALIAS bundled_${name})
-endfunction()
-
+# The compiled cJSON takes the place of the system's, under the same target name.
 if(needs_server AND cjson_source)
-    fl_bundle(cjson cJSON.c cJSON.h cjson/cJSON.h)
-endif()
-if(needs_server AND inih_source)
-    fl_bundle(inih ini.c ini.h ini.h)
+    configure_file(${cjson_source}/cJSON.h ${PROJECT_BINARY_DIR}/sources/include/cjson/cJSON.h COPYONLY)
+    add_library(bundled_cjson STATIC ${cjson_source}/cJSON.c)
+    target_include_directories(bundled_cjson SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/sources/include)
+    target_compile_options(bundled_cjson PRIVATE -w)
+    target_link_libraries(bundled_cjson PRIVATE m)
+    set_target_properties(bundled_cjson PROPERTIES EXPORT_COMPILE_COMMANDS OFF) # The linters read only Fairlead's files.
+    add_library(PkgConfig::cjson ALIAS bundled_cjson)
 endif()
 if(needs_server OR (has_lua AND NOT FL_LIBRARY_ONLY))
     include(${CMAKE_CURRENT_LIST_DIR}/lua.cmake)

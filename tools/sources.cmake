@@ -9,8 +9,6 @@ set(source_of_lua_cjson lua-cjson-2.1.0 https://kyne.au/~mark/software/download/
     94f1fce36742cf00e99c5071b309b9f71e6e7daf60a7151f7bf4ac0a97259ac4)
 set(source_of_cjson cJSON-1.7.19 https://github.com/DaveGamble/cJSON/archive/refs/tags/v1.7.19.tar.gz
     7fa616e3046edfa7a28a32d5f9eacfd23f92900fe1f8ccd988c1662f30454562)
-set(source_of_inih inih-r55 https://github.com/benhoyt/inih/archive/refs/tags/r55.tar.gz
-    ba55f8ae2a8caf0653f30f48567241e14ea916acfc13481f502d8a9c8f507f68)
 
 # fl_source(LIBRARY): unpacks the library's source in sources/LIBRARY of the build directory, once, and sets LIBRARY_source to
 # that place. If it cannot, it adds a line to `lacking_sources`. No archive is opened before its sum is checked.

@@ -27,7 +27,7 @@ offer() { # MODULE...
 
 install_library() {
     quietly cmake -S "$here/../.." -B tree -DFL_LIBRARY_ONLY=ON -DCMAKE_BUILD_TYPE=None -DCMAKE_INSTALL_LIBDIR=lib
-    if grep -iE '^\w*(lua|microhttpd|cjson|inih|libmd|zstd|unistring|libedit|sqlite|hiredis|wasm|gzip)\w*:(INTERNAL|(FILE)?PATH)' \
+    if grep -iE '^\w*(lua|microhttpd|cjson|libmd|zstd|unistring|libedit|sqlite|hiredis|wasm|gzip)\w*:(INTERNAL|(FILE)?PATH)' \
         tree/CMakeCache.txt; then
         fail "CMake has looked for what only the program needs"
     fi

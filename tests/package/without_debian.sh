@@ -57,8 +57,8 @@ as_user cmake -G Ninja -S "$scratch/source" -B tree -DFL_SOURCES=http://127.0.0.
     -DCMAKE_C_FLAGS="${CFLAGS:--O1}" -DFL_WASM_CLANG=OFF -DCMAKE_PREFIX_PATH="$conda" \
     -DCMAKE_INSTALL_PREFIX="$home/prefix" -DCMAKE_INSTALL_LIBDIR=lib
 as_user cmake tree
-quietly test "$(grep -c 'GET .*tar.gz.* 200' "$scratch/requests")" = 4
-echo "ok: each of four sources is downloaded once, for $("$conda/bin/gcc" --version | head -n 1)"
+quietly test "$(grep -c 'GET .*tar.gz.* 200' "$scratch/requests")" = 3
+echo "ok: each of three sources is downloaded once, for $("$conda/bin/gcc" --version | head -n 1)"
 as_user cmake --build tree -j"${JOBS:-$(nproc)}"
 as_user cmake --install tree
 echo "ok: it builds and installs"

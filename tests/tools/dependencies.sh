@@ -54,7 +54,7 @@ refuses_unknown_imports() {
 
 refuses_wrong_sum() {
     tar -czf "$FL_SOURCES/lua-5.1.5.tar.gz" NOTICE &&
-        refuses -DFL_FROM_SOURCE=ON "lua-5.1.5.tar.gz: its SHA-256 is" "inih-r55.tar.gz, from https:" -DFL_SOURCES= &&
+        refuses -DFL_FROM_SOURCE=ON "lua-5.1.5.tar.gz: its SHA-256 is" "cJSON-1.7.19.tar.gz, from https:" -DFL_SOURCES= &&
         [ -z "$(ls "$scratch/tree/sources")" ]
 }
 
@@ -64,7 +64,7 @@ names_all() {
     (
         export PKG_CONFIG_LIBDIR="$scratch/none" PKG_CONFIG_PATH=
         refuses "--fresh -DFL_GZIP=OFF -DFL_UNISTRING_LIBRARY=OFF -DCMAKE_PROJECT_INCLUDE=$scratch/small.cmake" 64-bit \
-            "libuv 1.44" xxhash-devel OpenSSL libmd-devel libmicrohttpd libunistring libzstd gzip cJSON-1.7.19 inih-r55 -DFL_LIBRARY_ONLY=ON
+            "libuv 1.44" xxhash-devel OpenSSL libmd-devel libmicrohttpd libunistring libzstd gzip cJSON-1.7.19 -DFL_LIBRARY_ONLY=ON
     )
 }
 
