@@ -1,6 +1,7 @@
 /* quote.c - see quote.h. */
 #include "cli/common/quote.h"
 
+#include "base/hex.h"
 #include "base/utf8.h"
 
 #include <string.h>
@@ -35,7 +36,7 @@ void fl__print_quoted(struct fl__bytes text, enum fl__quoting quoting, FILE *out
         if (found != NULL)
             fprintf(out, "\\%c", names[found - values]);
         else
-            fprintf(out, "\\x%02x", (unsigned char)text.data[at]);
+            fputs(FL__ESCAPED(text.data[at], ""), out);
     }
     fputc('"', out);
 }

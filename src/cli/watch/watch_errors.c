@@ -1,6 +1,7 @@
 /* watch_errors.c - see watch_errors.h. */
 #include "cli/watch/watch_errors.h"
 
+#include "base/hex.h"
 #include "base/utf8.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
@@ -32,13 +33,8 @@ static char *shell_word(struct fl__bytes text, char *out, size_t size)
         return fl__shell_word(plain, out, size);
     }
     used += (size_t)snprintf(out, size, "$'");
-    for (size_t k = 0; k < text.size && used + 6 < size; k++) {
-        const unsigned char byte = (unsigned char)text.data[k];
-        if (byte < ' ' || byte > '~' || byte == '\'' || byte == '\\')
-            used += (size_t)snprintf(out + used, size - used, "\\x%02x", byte);
-        else
-            out[used++] = (char)byte;
-    }
+    for (size_t k = 0; k < text.size && used + 6 < size; k++)
+        used += (size_t)snprintf(out + used, size - used, "%s", FL__ESCAPED(text.data[k], "'\\"));
     snprintf(out + used, size - used, "'");
     return out;
 }
