@@ -9,6 +9,7 @@ import { join } from 'node:path';
 
 import { Cluster } from './cluster.mjs';
 import { connectOnce } from './connect.mjs';
+import { findingCodes } from './findings.mjs';
 import { start } from './start.mjs';
 import { until } from './until.mjs';
 
@@ -36,7 +37,7 @@ async function kill(name) {
 
 async function doctor() {
   const { code, stdout } = await cluster.command('doctor', '--dir', directory, '-o', 'json');
-  return { code, codes: JSON.parse(stdout).findings.map((finding) => finding.code) };
+  return { code, codes: findingCodes(stdout) };
 }
 
 // The leader takes entries that nobody else has, and dies; the others go on without it. Returns its name.
@@ -64,7 +65,7 @@ function checkNumbers(told, name) {
 
 async function main() {
   await cluster.up();
-  assert.equal((await doctor()).code, 0);
+  assert.deepEqual((await doctor()).codes, []);
   const { told, stop } = follow();
   const of = (event, node) => told.filter((one) => one.event === event && one.node === node);
   await until('three nodes that are ready', () => cluster.names.every((name) => of('ready', name).length > 0));
