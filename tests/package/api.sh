@@ -1,20 +1,19 @@
 #!/bin/sh
-# Can programs that were written for an earlier release be compiled with this one, and do they still work? Beside this
-# there is an archive for each release that promised something: api-1.tar.xz and so on have its headers and examples.
-# make_api.sh makes the archive for a new release.
+# Can programs that were written for the previous release be compiled with this one, and do they still work? The archive
+# api-N.tar.xz beside this script has the headers and examples of that release, 0.N.0. make_api.sh makes it.
 #
-#   api.sh ARCHIVE [PORT]     pkg-config finds the library to be tried; three ports from PORT on are used
+#   api.sh [PORT]     pkg-config finds the library to be tried; three ports from PORT on are used
 #
 # With OLD_HEADERS=1 the programs are compiled with their release's headers, like binaries that were built then.
 # The file PASSED_PROGRAMS lists the programs that have run. One that is the same, byte for byte, does not run again.
 # tests/python/test_examples.py, test_web.py and test_current_fastapi.py run the Python programs.
 set -eu
-port=${2:-22340}
+port=${1:-22340}
 here=$(cd "$(dirname "$0")" && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-tar -xf "$1" -C "$scratch"
-release=$scratch/$(basename "$1" .tar.xz)
+tar -xf "$here"/api-*.tar.xz -C "$scratch"
+release=$(echo "$scratch"/api-*)
 
 fail() {
     echo "FAILED: a program for ${release##*/} $*" >&2
@@ -29,21 +28,19 @@ compile() { # OUTPUT SOURCE PACKAGE...
         fail "does not compile: $(cat "$scratch/log")"
 }
 
-# Compiles NAME.c to $scratch/NAME. It is false if the release lacks that example, or if the same program has run.
+# Compiles NAME.c to $scratch/NAME. It is false if the same program has run.
 is_due() { # NAME PACKAGE...
     name=$1
     shift
-    [ -f "$release/$name.c" ] || return 1
     compile "$scratch/$name" "$release/$name.c" "$@"
     sum=$(sha256sum <"$scratch/$name")
     ! grep -qsF "$sum" "${PASSED_PROGRAMS:=$scratch/passed}" && echo "$sum" >>"$PASSED_PROGRAMS"
 }
 
 # All that its headers declared is used once.
-printf '#include <fairlead/sim.h>\n#include <fairlead/event.h>\n' >"$scratch/all.c"
-for header in backup discovery groups inspect member on_disk placement replica tls; do
-    [ ! -f "$release/include/fairlead/$header.h" ] || echo "#include <fairlead/$header.h>" >>"$scratch/all.c"
-done
+for header in "$release"/include/fairlead/*.h; do
+    echo "#include <fairlead/${header##*/}>"
+done >"$scratch/all.c"
 cc -E -P -I "$release/include" "$scratch/all.c" | python3 "$here/api_names.py" >"$scratch/names"
 [ "$(wc -l <"$scratch/names")" -gt 400 ] || fail "declares next to nothing, which cannot be"
 cat "$scratch/names" >>"$scratch/all.c"
@@ -67,11 +64,10 @@ for source in "$release"/*_sim.c; do
     "$scratch/$program" $runs >"$scratch/log" || fail "fails in the simulator: $program: $(cat "$scratch/log")"
 done
 
-# The examples that only later releases have. Each runs twice, and the second run must find the first one's data.
+# Runs an example twice, and the second run must find the first one's data.
 try_twice() { # PROGRAM ARGUMENTS EXPECTED PACKAGE...
     program=$1 argument=$2 expected=$3
     shift 3
-    [ -f "$release/$program.c" ] || return 0
     pkg-config --exists "$@" || { echo "skipped: $program of ${release##*/}, because pkg-config lacks one of: $*" && return 0; }
     is_due "$program" "$@" || return 0
     for run in first second; do
@@ -83,13 +79,12 @@ try_twice() { # PROGRAM ARGUMENTS EXPECTED PACKAGE...
 fairlead=$(pkg-config --variable=prefix fairlead)/bin/fairlead
 if is_due counter_node fairlead-tls; then
     node=$scratch/counter_node
-    joins=$(! grep -q fl_member_open "$release/counter_node.c" || echo joins)
-    sh "$here/counter.sh" "$fairlead" "$node" "$node" "$node" $joins || fail "fails: counter_node"
+    sh "$here/counter.sh" "$fairlead" "$node" "$node" "$node" joins || fail "fails: counter_node"
 fi
 if is_due figure7 fairlead; then
     "$scratch/figure7" >"$scratch/log" 2>&1 || fail "fails: figure7: $(cat "$scratch/log")"
 fi
-if [ -f "$release/tally.cpp" ]; then
+if [ -z "${OLD_HEADERS:-}" ]; then
     c++ -o "$scratch/tally" "$release/tally.cpp" $(pkg-config --cflags --libs fairlead) \
         -Wl,-rpath,"$(pkg-config --variable=libdir fairlead)" || fail "does not compile: tally"
     for runs in 1 2; do
@@ -121,8 +116,4 @@ open_data() { # KIND PROGRAM
 try_twice grow "$port" "counted to 6" fairlead
 try_twice threads "$port" "all counted to 800" fairlead
 try_twice own_loop "$port" "^first" fairlead
-if [ -f "$release/sqlite_state.h" ]; then
-    try_twice queue "1 127.0.0.1:$port" "^added second" fairlead sqlite3
-else
-    try_twice queue job "^added job" fairlead sqlite3
-fi
+try_twice queue "1 127.0.0.1:$port" "^added second" fairlead sqlite3

@@ -102,12 +102,8 @@ else
     echo "skipped: the example queue, because libsqlite3-dev is not installed"
 fi
 export PASSED_PROGRAMS="$scratch/passed"
-for release in "$here"/api-*.tar.xz; do
-    sh "$here/api.sh" "$release" || fail "see above"
-done
-for release in api-8 api-9 api-10 api-11; do
-    OLD_HEADERS=1 sh "$here/api.sh" "$here/$release.tar.xz" || fail "see above"
-done
+sh "$here/api.sh" || fail "see above"
+OLD_HEADERS=1 sh "$here/api.sh" || fail "see above"
 rm "$(pkg-config --variable=libdir fairlead)"/libfairlead.so*
 cc -o "$scratch/static" "$here/stranger.c" $(pkg-config --static --cflags --libs fairlead)
 expect "$wanted" "$scratch/static"
