@@ -1,6 +1,7 @@
 // Situations for advice.mjs in which the members or their versions change.
 import assert from 'node:assert/strict';
 import { WAITING, execute, optionsIn } from './advice_site.mjs';
+import { LEVEL_FLOOR } from './levels.mjs';
 import { until } from './until.mjs';
 
 const MEMBERS_MAX = 16;
@@ -126,8 +127,8 @@ async function tooManyMembers(site) {
 }
 
 async function upgrade(site) {
-  for (const name of site.asked) {
-    site.fault(name, 'level', 18);
+  for (const name of [...site.asked, 'n4']) {
+    site.fault(name, 'level', LEVEL_FLOOR);
     site.fault(name, 'version', '0.11.0');
   }
   await site.found();
@@ -145,7 +146,7 @@ async function upgrade(site) {
   await site.expect(1, old, 'upgrade', 'check');
   const unfinished = await site.expect(1, old, 'upgrade', 'finish');
   const json = await site.json('upgrade', 'check');
-  assert.deepEqual([json.state, json.level, json.old], ['waiting', 18, ['n1', 'n2']]);
+  assert.deepEqual([json.state, json.level, json.old], ['waiting', LEVEL_FLOOR, ['n1', 'n2']]);
   await renew('n2');
   await renew('n1');
   await site.expect(0, /all members know level/, 'upgrade', 'check');
@@ -154,9 +155,15 @@ async function upgrade(site) {
   await site.paste(unfinished, 'upgrade finish');
   assert.equal((await site.json('upgrade', 'check')).state, 'complete');
   await site.healthy(4009, 4019);
-  site.fault('n4', 'level', 18);
+
+  // The previous release cannot join any more.
   await site.join('n4');
-  await site.paste(await site.expect(1, /FL2012/, 'member', 'add', 'n4', site.peer('n4')), 'upgrade check');
+  await site.awaitLine('n4', /was not added to the cluster/);
+  await site.expect(1, /FL2012/, 'member', 'add', 'n4', site.peer('n4'));
+  for (const fault of ['level', 'version']) site.mend('n4', fault);
+  await site.stop('n4');
+  await site.join('n4');
+  await site.expect(0, /4 of 4 up/, 'status');
 }
 
 async function buildsDiffer(site) {

@@ -1,8 +1,6 @@
 // Situations for advice.mjs in which the network and the disks work, but a node refuses a member, a user or a file.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { WAITING, execute, optionsIn } from './advice_site.mjs';
 import { until } from './until.mjs';
 
@@ -198,21 +196,6 @@ async function passwordInAnOption(site) {
   }
 }
 
-// The server stands for a node of the first release, which has a status and no snapshots.
-async function versionHasNoBackups(site) {
-  const members = [{ name: 'n1', voter: true, up: true }];
-  const status = JSON.stringify({ name: 'n1', role: 'leader', ready: true, founded: true, term: 1, last: 1, members });
-  const answer = (request) =>
-    request.includes('STATUS') ? `$${status.length}\r\n${status}\r\n` : "-ERR unknown subcommand 'SNAPSHOT'\r\n";
-  const serve = (socket) => socket.on('error', () => {}).on('data', (request) => socket.write(answer(request)));
-  const server = createServer(serve).listen(0, '127.0.0.1').unref();
-  await once(server, 'listening');
-  const node = `127.0.0.1:${server.address().port}`;
-  const { text } = await execute(site.binary, ['backup', 'save', site.path('backup'), '--node', node]);
-  server.close();
-  assert.match(text, /copy its data directory.*docs\/server\/upgrades.md/);
-}
-
 export const situations = [
   { name: 'a node is out of reach', codes: [4062, 4070], run: oneNodeIsOutOfReach },
   { name: 'an address is of another cluster', codes: [4071], run: oneAddressIsOfAnotherCluster },
@@ -224,5 +207,4 @@ export const situations = [
   { name: 'a renewed certificate lacks the host', codes: [4033], run: renewalLacksTheHost, needs: 'openssl' },
   { name: 'a user may not ask for the status', codes: [], run: userMayNotAsk },
   { name: 'an option has a password', codes: [], run: passwordInAnOption },
-  { name: 'a version has no backups', codes: [], run: versionHasNoBackups },
 ];

@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 
 import { at, nodeOf, PATIENT, Site } from './archive_site.mjs';
-import { relay, rewriting } from './relay.mjs';
 
 const site = new Site();
 const SMALL_LOG = { logMax: '8MiB' };
@@ -118,13 +117,6 @@ async function clusterIsReplaced() {
   await site.restores('archive', latest);
 }
 
-// A node of an earlier release does not know the request.
-async function oldNodesAreRefused() {
-  const port = nodeOf(2).port;
-  await relay(port, nodeOf(1).port, rewriting((text) => text.replace('ENTRIES', 'UNKNOWN')));
-  await site.expect(`backup save --into old --follow ${at(2)} ${PATIENT}`, 1, /upgrade the nodes/);
-}
-
 // The archiver of a local cluster follows the cluster in that directory, and no other one at the same ports.
 async function localClusterIsReplaced() {
   const { port } = nodeOf(3), local = `--dir local ${PATIENT}`;
@@ -148,4 +140,4 @@ async function localClusterIsReplaced() {
 }
 
 await site.perform(rotates, plainSaveRotatesBesideIt, deadArchiverRefusesNoWrite, frozenArchiverRefusesNoWrite,
-  clusterIsReplaced, oldNodesAreRefused, localClusterIsReplaced);
+  clusterIsReplaced, localClusterIsReplaced);

@@ -1,23 +1,30 @@
-// formats.mjs BINARY [NAME --port BASE] - data that released versions wrote opens, whole, on every node: all at once,
-// one node after the other, where one node's log has a torn end or a damaged entry, and where one node is recovered.
+// formats.mjs BINARY [--other-majorities] [NAME --port BASE] - data that released versions wrote opens, whole, on every
+// node: all at once, from a majority, where one node's log has a torn end or a damaged entry, and where one node is
+// recovered. A cluster below the floor comes to that level by itself, although its nodes have `upgrade = manual`.
+//
+// Each sample starts from one of its three majorities. With --other-majorities, only the two others are tried.
 //
 // Each directory in tests/formats has a cluster's directory as a version left it (data.tar.xz), what its keys must be
 // (expected.json: see contents.mjs), and maybe commands with their answers (asked.json). make_format.mjs makes one.
 // The key of a feed has `is_feed` in expected.json.
 // Where the archive has a file all.backup, expected-backup.json and asked-backup.json say the same of that.
 //
+// The samples in SPECIAL_WAYS have checks of their own.
+//
 // ONCE tokens and keys in that data expire. So BINARY is fairlead_faulty (machine_fault.c), whose clock the test sets
 // to the day after the data was written.
+import assert from 'node:assert/strict';
 import { mkdtemp, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isDeepStrictEqual } from 'node:util';
+import { isDeepStrictEqual, parseArgs } from 'node:util';
 
 import { Cluster, runLines } from './cluster.mjs';
-import { connectNodeRedis } from './connect.mjs';
+import { FAIL_FAST, connectNodeRedis, withClient } from './connect.mjs';
 import { readAll } from './contents.mjs';
 import { attempt } from './later_calls.mjs';
+import { LEVEL_FLOOR, LEVEL_MAX } from './levels.mjs';
 import { needPackages } from './needs.mjs';
 import { until } from './until.mjs';
 
@@ -28,7 +35,17 @@ const formats = fileURLToPath(new URL('../formats/', import.meta.url));
 const DAY_S = 86400;
 // This data names the ports of tests/states. So it is opened only by name, and not while state_paths.mjs runs.
 const BY_NAME_ONLY = 'level-11-many-keys';
-const [named, , restorePort = '25400'] = process.argv.slice(3);
+const { positionals: [binary, named], values: { port: restorePort, 'other-majorities': triesOtherMajorities } } =
+  parseArgs({
+    allowPositionals: true,
+    options: { port: { type: 'string', default: '25400' }, 'other-majorities': { type: 'boolean' } },
+  });
+process.env.FAIRLEAD_UPGRADE = 'manual';
+
+const portOf = ({ listen }) => Number(listen.split(':').pop());
+const call = (node, ...words) => withClient(portOf(node), FAIL_FAST, (client) => client.call(...words));
+const nodesUp = async (cluster) => (await cluster.status()).filter((node) => node.role !== 'down');
+const load = async (format, name) => JSON.parse(await readFile(join(formats, format, name), 'utf8'));
 
 async function ask(port, asked) {
   const client = await connectNodeRedis(port);
@@ -46,10 +63,10 @@ function expectNewEpochs(keys, found) {
 }
 
 async function compare(cluster, { keys, asked, isNewCluster }, count) {
-  const nodes = (await cluster.status()).filter((node) => node.role !== 'down');
+  const nodes = await nodesUp(cluster);
   if (nodes.length !== count) throw new Error(`${nodes.length} nodes answer, and not ${count}`);
-  for (const { name, listen } of nodes) {
-    const port = Number(listen.split(':').pop());
+  for (const node of nodes) {
+    const { name } = node, port = portOf(node);
     const found = await readAll(port);
     for (const [key, { deadline_ms: deadline }] of Object.entries(keys)) // The date of a time to live is not fixed.
       if (deadline === 'ttl' && found[key]?.deadline_ms > 0) found[key].deadline_ms = deadline;
@@ -73,15 +90,44 @@ async function lastFile(cluster, name) {
   return { path, bytes, end: bytes.subarray(0, end).findLastIndex((byte) => byte !== 0) + 1 };
 }
 
+// Neither node of a majority is ready without the other.
+const startTogether = (cluster, names) => Promise.all(names.map((name) => cluster.start(name)));
+
+// The nodes are at the floor, and take a command of today. Its key does not stay.
+async function expectFloor(cluster) {
+  for (const node of await nodesUp(cluster)) {
+    assert.equal(await call(node, 'HSETEX', 'today', 'EX', 100, 'FIELDS', 1, 'field', 'value'), 1);
+    await call(node, 'DEL', 'today');
+    assert.equal(JSON.parse(await call(node, 'FAIRLEAD', 'STATUS')).level, LEVEL_FLOOR);
+  }
+}
+
+async function expectEqualHashes(cluster) {
+  const nodes = await nodesUp(cluster);
+  let hashes;
+  await until('the nodes have the same hash', async () => {
+    hashes = await Promise.all(nodes.map((node) => call(node, 'FAIRLEAD', 'HASH')));
+    return hashes.every((hash) => isDeepStrictEqual(hash, hashes[0]));
+  }, { timeoutMs: 60000, pauseMs: 100, explain: () => JSON.stringify(hashes) });
+}
+
+// `checkData(count)` checks the nodes that run, which are so many.
+async function startFromMajority(cluster, late, checkData) {
+  await startTogether(cluster, cluster.names.filter((name) => name !== late));
+  await checkData(2);
+  await expectFloor(cluster);
+  await cluster.start(late);
+  await checkData(3);
+  await expectEqualHashes(cluster);
+}
+
+const without = (late) => `a majority without ${late}`;
+const majorityWays = (lateNames, way) =>
+  Object.fromEntries(lateNames.map((late) => [without(late), (cluster, expected) => way(cluster, expected, late)]));
+
 const ways = {
   'all at once': async (cluster, expected) => {
     await cluster.must('up', '--dir', cluster.directory);
-    await compare(cluster, expected, 3);
-  },
-  'one after the other': async (cluster, expected) => {
-    await Promise.all([cluster.start('n1'), cluster.start('n2')]); // Neither is ready without the other.
-    await compare(cluster, expected, 2);
-    await cluster.start('n3');
     await compare(cluster, expected, 3);
   },
   'a torn end': async (cluster, expected) => {
@@ -108,7 +154,7 @@ const ways = {
     const started = await cluster.start('n1');
     if (!started.includes('caught up')) throw new Error(`start did not wait for the node: ${started}`);
     await compare(cluster, { ...expected, isNewCluster: true }, 1);
-    const client = await connectNodeRedis(Number((await cluster.node('n1')).listen.split(':').pop()));
+    const client = await connectNodeRedis(portOf(await cluster.node('n1')));
     await client.sendCommand(['SET', 'lock', 'x']);
     const revision = await client.sendCommand(['REVISION', 'lock']);
     await client.close();
@@ -127,9 +173,69 @@ async function replayAndUpgrade(cluster, expected) {
   const files = await readdir(join(cluster.directory, 'n1'));
   if (files.some((file) => file.startsWith('snapshot'))) throw new Error('a snapshot would hide the calls');
   await cluster.must('up', '--dir', cluster.directory);
-  await compare(cluster, { ...expected, asked: [] }, 3);
+  await compare(cluster, expected, 3);
   await cluster.must('upgrade', 'finish', '--dir', cluster.directory);
   await compare(cluster, expected, 3);
+  assert.equal(JSON.parse(await call(await cluster.leader(), 'FAIRLEAD', 'STATUS')).level, LEVEL_MAX);
+}
+
+// Release 0.11.0 has brought the sample 1 to level 3, and acknowledged `ONCE tokN INCR count` for 50 tokens. n2 has 40
+// uncommitted writes of term 6 (tailA...), and n3 has 40 of term 7 (tailB...). n3 wins each election that it is in.
+function settleDivergentLogs(cluster, _, late) {
+  return startFromMajority(cluster, late, async (count) => {
+    const nodes = await nodesUp(cluster);
+    assert.equal(nodes.length, count);
+    for (const node of nodes) {
+      assert.equal(await call(node, 'ONCE', 'tok7', 'INCR', 'count'), 7);
+      assert.equal(await call(node, 'GET', 'count'), '50');
+      assert.equal((await call(node, 'KEYS', 'tailA*')).length, 0);
+      assert.equal((await call(node, 'KEYS', 'tailB*')).length, late === 'n3' ? 0 : 40);
+    }
+  });
+}
+
+// Two data nodes and the witness w, with an archive. The cluster counted `n` to 600, ran FLUSHALL, and counted to 100.
+// Then n2 was stopped, the count went on to 150, and the others were killed.
+const FLUSHALL_INDEX = '606';
+const expectCount = async (cluster, name, count) =>
+  assert.equal(await call(await cluster.node(name), 'GET', 'n'), count);
+const witnessWays = {
+  ...majorityWays(['n1', 'n2', 'w'], async (cluster, _, late) => {
+    const first = ['n1', 'n2', 'w'].filter((name) => name !== late);
+    await startTogether(cluster, first);
+    await expectCount(cluster, first[0], '150');
+    await cluster.start(late);
+    for (const name of ['n1', 'n2']) await expectCount(cluster, name, '150');
+  }),
+  'only the witness has the last writes': async (cluster) => {
+    await rm(join(cluster.directory, 'n1'), { recursive: true });
+    await cluster.command('up', '--dir', cluster.directory); // It may end while n1 still catches up.
+    await until('n1 is ready', async () => (await cluster.node('n1'))?.ready, cluster.waiting(60, 50));
+    for (const name of ['n1', 'n2']) await expectCount(cluster, name, '150');
+  },
+  'its archive': async (cluster) => {
+    await rm(cluster.directory, { recursive: true });
+    await cluster.must('up', '1', '--restore', join(cluster.directory, '..', 'archive'), '--before', FLUSHALL_INDEX,
+      '--dir', cluster.directory, '--port', restorePort);
+    await expectCount(cluster, 'n1', '600');
+  },
+};
+
+const DIVERGENT = 'level-3-divergent';
+const NAMES = ['n1', 'n2', 'n3'];
+const SPECIAL_WAYS = {
+  [DIVERGENT]: majorityWays(NAMES, settleDivergentLogs),
+  'level-18-witness': witnessWays,
+};
+
+// `number` is the sample's place in the list, so that all three majorities occur.
+function waysOf(format, number) {
+  if (format in SPECIAL_WAYS) return triesOtherMajorities ? {} : SPECIAL_WAYS[format];
+  const lateNames = NAMES.filter((_, k) => (k === number % NAMES.length) !== Boolean(triesOtherMajorities));
+  const majorities = majorityWays(lateNames, (cluster, expected, late) =>
+    startFromMajority(cluster, late, (count) => compare(cluster, expected, count)));
+  if (triesOtherMajorities) return majorities;
+  return { ...majorities, ...(format.endsWith('-later-calls') ? { 'replayed and upgraded': replayAndUpgrade } : ways) };
 }
 
 // The log files are mostly zeros, so a sparse copy of them is much cheaper than another run of xz.
@@ -143,30 +249,37 @@ async function unpack(format) {
   return folder;
 }
 
-async function check(format, way, directory) {
-  const load = async (name) => JSON.parse(await readFile(join(formats, format, name), 'utf8'));
-  const suffix = way === 'its backup' ? '-backup.json' : '.json';
-  if (way === 'its backup' && !(await readdir(join(formats, format))).includes(`expected${suffix}`)) return;
-  const expected = { keys: await load(`expected${suffix}`), asked: await load(`asked${suffix}`).catch(() => []) };
+async function loadExpected(format, suffix) {
+  const files = await readdir(join(formats, format));
+  if (!files.includes(`expected${suffix}`)) return undefined;
+  const asked = files.includes(`asked${suffix}`) ? await load(format, `asked${suffix}`) : [];
+  return { keys: await load(format, `expected${suffix}`), asked };
+}
+
+async function check(format, way, take, directory) {
+  const expected = await loadExpected(format, way === 'its backup' ? '-backup.json' : '.json');
+  if (way === 'its backup' && !expected) return;
   await copy(join(directory, '..', 'sparse'), directory);
   const data = join(directory, 'fairlead-data');
-  const cluster = new Cluster({ binary: process.argv[2], directory: data, size: 3, port: 0 });
+  const cluster = new Cluster({ binary, directory: data, size: 3, port: 0 });
   const { mtimeMs: writtenMs } = await stat((await lastFile(cluster, 'n1')).path);
-  process.env.FL_TEST_CLOCK_S = String(Math.round((writtenMs - Date.now()) / 1000) + DAY_S);
+  const ageS = format === DIVERGENT ? 1 : DAY_S; // Its ONCE tokens have the default lifetime.
+  process.env.FL_TEST_CLOCK_S = String(Math.round((writtenMs - Date.now()) / 1000) + ageS);
   try {
-    await (ways[way] ?? replayAndUpgrade)(cluster, expected);
-    console.log(`ok: format ${format}, ${way}: ${Object.keys(expected.keys).length} keys on each node`);
+    await take(cluster, expected);
+    console.log(`ok: format ${format}, ${way}`);
   } finally {
     await cluster.down();
   }
 }
 
-for (const format of named ? [named] : (await readdir(formats)).filter((name) => name !== BY_NAME_ONLY)) {
+const chosen = named ? [named] : (await readdir(formats)).filter((name) => name !== BY_NAME_ONLY);
+for (const [number, format] of chosen.entries()) {
   const folder = await unpack(format);
-  for (const way of format.endsWith('-later-calls') ? ['replayed and upgraded'] : Object.keys(ways)) {
+  for (const [way, take] of Object.entries(waysOf(format, number))) {
     const directory = join(folder, 'copy');
     try {
-      await check(format, way, directory);
+      await check(format, way, take, directory);
     } catch (error) {
       console.log(`FAILED: format ${format}, ${way}: ${error.message}`);
       process.exitCode = 1;

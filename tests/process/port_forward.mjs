@@ -60,11 +60,11 @@ async function rightsAreChecked() {
   assert.equal((await scene.statusOf(scene.leader)).drained, false);
 }
 
-async function anOlderNodeIsNoRelay() {
-  const older = await proxy((text) => text.replace('FORWARD', 'UNKNOWN'));
-  await expect(0, /not checked[^]*healthy: .* sees it/, 'status', older);
-  await expect(4, /leads, but this command cannot reach it[^]*older versions/, 'upgrade check', older);
-  await expect(0, /level/, 'upgrade check', `${older},${scene.address(scene.followers[1])}`);
+async function aNodeDoesNotForward() {
+  const refusing = await proxy((text) => text.replace('FORWARD', 'UNKNOWN'));
+  await expect(0, /not checked[^]*healthy: .* sees it/, 'status', refusing);
+  await expect(4, /leads, but this command cannot reach it[^]*no member has forwarded/, 'upgrade check', refusing);
+  await expect(0, /level/, 'upgrade check', `${refusing},${scene.address(scene.followers[1])}`);
 }
 
 // The requests reach the leader, and the replies never come back.
@@ -146,7 +146,7 @@ async function theRelayIsRemovedLast() {
 
 try {
   for (const name of VOTERS) scene.startFounder(name);
-  for (const test of [statusNamesTheRelay, aBackupComparesAllMembers, rightsAreChecked, anOlderNodeIsNoRelay,
+  for (const test of [statusNamesTheRelay, aBackupComparesAllMembers, rightsAreChecked, aNodeDoesNotForward,
     aLostReplyIsAnUnknownOutcome, theRelayIsDrained, theRelayDies, fullNodesKeepNoMemberOut,
     theRelayIsRemovedLast]) {
     await scene.settle();

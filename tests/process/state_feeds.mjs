@@ -17,16 +17,15 @@ async function begin(client, lost) {
   return { start: (await infoOf(client))('last-generated-id'), records: [], delivered: 0, lost };
 }
 
-// Creates the feed if the cluster has none, and is at a level that has feeds. Returns whether there is one now.
+// Creates the feed if the cluster has none, and its version has feeds. Returns whether there is one now.
 async function maybeCreate(client, model) {
   if (model.feed) return true;
   const reply = await client.call('FEED', 'CREATE', NAME, 'PREFIX', 'watched/', 'VALUES')
     .catch((error) => error.message);
   if (reply !== 'OK') {
-    assert.ok(reply.includes(model.isOfOlderLevel ? 'upgrade is complete' : 'unknown command'), reply);
+    assert.ok(reply.includes('unknown command'), reply);
     return false;
   }
-  assert.ok(!model.isOfOlderLevel, 'FEED waits for its level');
   await client.xgroup('CREATE', NAME, 'capture', '$');
   model.feed = await begin(client, []);
   return true;

@@ -209,15 +209,6 @@ export async function takeFencingToken(port, model) {
   });
 }
 
-// Below level 10 a library is refused, and the subcommands that older versions have work, also in a transaction.
-async function checkWithoutFunctions(client, model, refusal) {
-  assert.ok(model.isOfOlderLevel || refusal.includes('unknown subcommand'), refusal);
-  await expectAll(client, [[['FUNCTION', 'FLUSH'], 'OK'], [['FUNCTION', 'LIST'], []]]);
-  const replies = await client.multi().function('FLUSH').del('deleted').function('LIST').function('STATS').exec();
-  assert.deepEqual(replies.map(([error, reply]) => error ?? reply).slice(0, 3), ['OK', 0, []]);
-  assert.deepEqual(replies[3][1], ['running_script', null, 'engines', []]);
-}
-
 // `takesAnyReply` is for an older version that is known to answer wrongly; the model says what it was asked to do.
 export async function write(port, model, { takesAnyReply = false } = {}) {
   const round = ++model.round;
@@ -225,17 +216,17 @@ export async function write(port, model, { takesAnyReply = false } = {}) {
   await withClient(port, FAIL_FAST, async (client) => {
     client.takesAnyReply = takesAnyReply;
     await expectAll(client, [[['ACL', 'SETUSER', 'ann', 'resetpass', `>secret${round}`]]]);
-    // Data of the last release has no settings, and takes none before the upgrade is finished.
+    // make_state.mjs also runs early releases, which have neither these settings nor functions.
     const setting = await client.config('SET', 'script-time-limit', 3000 + round).catch((error) => error.message);
     if (setting === 'OK') model.scriptTimeLimit = 3000 + round;
-    else assert.ok(model.isOfOlderLevel || setting.includes('Unknown option'), setting);
+    else assert.ok(setting.includes('Unknown option'), setting);
     const cache = ['maxmemory-databases', `${round % 16}`, 'maxmemory-policy', 'volatile-lfu'];
     const cached = await client.config('SET', ...cache).catch((error) => error.message);
     if (cached === 'OK') model.cache = cache;
-    else assert.ok(model.isOfOlderLevel || cached.includes('Unknown option'), cached);
+    else assert.ok(cached.includes('Unknown option'), cached);
     const loaded = await client.call('FUNCTION', 'LOAD', 'REPLACE', libraryOf(round)).catch((error) => error.message);
     if (loaded === 'rounds') model.libraryRound = round;
-    else await checkWithoutFunctions(client, model, loaded);
+    else assert.ok(loaded.includes('unknown subcommand'), loaded);
     const once = ['ONCE', `token${round}`, 'PX', TTL_MS, 'INCR', 'counter'];
     model.tokens.push([once, await client.call(...once)]);
     for (const key of model.keys) {

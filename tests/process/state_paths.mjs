@@ -8,6 +8,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { join } from 'node:path';
 
+import { LEVEL_FLOOR } from './levels.mjs';
 import { needPackages } from './needs.mjs';
 import {
   SECTIONS, TYPES, addAllButKeys, beginEpoch, check, dumpAndRestore, fill, takeFencingToken, write,
@@ -55,14 +56,11 @@ async function upgradeFrom(archive) {
   model = JSON.parse(readFileSync(join(directory, 'model.json'), 'utf8'));
   for (const name of 'abc') startNode(name, '--upgrade', 'manual');
   await awaitServing();
-  const { level, level_known: known } = await statusOf('a');
-  assert.ok(level < known || archive === `level-${known}.tar.xz`, 'the level stays until the upgrade is finished');
-  model.isOfOlderLevel = level < known;
+  assert.equal((await statusOf('a')).level, LEVEL_FLOOR, 'a higher level waits until the upgrade is finished');
 }
 
 async function finishUpgrade() {
   await fairlead('upgrade', 'finish', '--node', addressOf('a'), '--timeout', '60s');
-  model.isOfOlderLevel = false;
 }
 
 // In the order in which they are taken; `verbs` are those of the command line that take the path.
@@ -178,17 +176,12 @@ const PATHS = {
   upgrade: { verbs: ['upgrade'], take: finishUpgrade },
   'upgrade of a cluster that release 2 has restored': {
     verbs: [],
-    async take() {
-      await upgradeFrom('2-restored.tar.xz');
-      for (const name of 'abc') await check(portOf(name), model); // Reads are right before the level begins.
-      await finishUpgrade();
-    },
+    take: () => upgradeFrom('2-restored.tar.xz'),
   },
   'upgrade of a restored cluster whose nodes differ': {
     verbs: [],
     async take() {
       await upgradeFrom('2-diverged.tar.xz');
-      await finishUpgrade();
       const agrees = (name) => readFileSync(logOf(name), 'utf8').includes('all nodes have the same data');
       await until('the nodes agree', async () => [...'abc'].every(agrees), DESPITE_ERRORS);
     },
