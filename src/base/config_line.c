@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#define NO_BREAK_SPACE "\xc2\xa0"
-
 static bool is_blank(char c)
 {
     return c == ' ' || c == '\t';
@@ -39,12 +37,6 @@ static char quote_of(struct fl__bytes value)
 {
     const bool is_quoted = value.size > 0 && (value.data[0] == '"' || value.data[0] == '\'');
     return (char)(is_quoted ? value.data[0] : '\0');
-}
-
-static bool begins_with_no_break_space(struct fl__bytes value)
-{
-    return value.size >= strlen(NO_BREAK_SPACE) &&
-           memcmp(value.data, NO_BREAK_SPACE, strlen(NO_BREAK_SPACE)) == 0;
 }
 
 /* ---------------------------------------------------------------------------------------------- splitting */
@@ -87,8 +79,6 @@ static enum fl__config_kind kind_of(const struct fl__config_line *line, bool con
     if (quote_of(value) != '\0' &&
         skip_quotes(value.data, value.data + value.size) != value.data + value.size)
         return FL__CONFIG_BAD_QUOTES;
-    if (begins_with_no_break_space(value))
-        return FL__CONFIG_NO_BREAK_SPACE;
     return continues_list ? FL__CONFIG_MORE : FL__CONFIG_SETTING;
 }
 
@@ -154,14 +144,23 @@ void fl__config_unquote(struct fl__bytes value, char *out)
     *out = '\0';
 }
 
-/* Whether the text would be read as something else without quotes. */
+static bool is_ascii(struct fl__bytes text)
+{
+    for (size_t k = 0; k < text.size; k++)
+        if ((unsigned char)text.data[k] > 127)
+            return false;
+    return true;
+}
+
+/* Whether the text might be read as something else without quotes. `serve` refuses some characters beyond
+ * ASCII there. */
 static bool needs_quotes(struct fl__bytes text)
 {
     if (text.size == 0)
         return false;
     const char *end = text.data + text.size;
     const bool has_outer_blank = is_blank(text.data[0]) || is_blank(end[-1]);
-    return has_outer_blank || quote_of(text) != '\0' || begins_with_no_break_space(text) ||
+    return has_outer_blank || quote_of(text) != '\0' || !is_ascii(text) ||
            find_comment(text.data, NULL, end) != end;
 }
 

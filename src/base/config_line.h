@@ -25,8 +25,7 @@ enum fl__config_kind {
     /* The others are mistakes. */
     FL__CONFIG_SECTION,
     FL__CONFIG_NO_NAME,
-    FL__CONFIG_BAD_QUOTES,     /* The value begins with a quote, and does not end with the next one. */
-    FL__CONFIG_NO_BREAK_SPACE, /* The value begins with one. */
+    FL__CONFIG_BAD_QUOTES, /* The value begins with a quote, and does not end with the next one. */
 };
 
 /* A line is its indent, content, comment and end, in this order. A part that is missing is empty. */

@@ -11,7 +11,6 @@
 
 #include <string.h>
 
-#define FIRST_VERSION 2
 #define IS_LEARNER 1
 #define IS_ON_DISK 2
 #define CLAIM_SIZE 48
@@ -34,7 +33,7 @@ static void maybe_invite(struct fl__connection *connection, const struct fl__gro
 {
     const struct fl_node *node = group->node;
     const struct fl__change_request *request = node ? fl__change_request_of_dial(node, connect) : NULL;
-    if (!request || request->what == FL_CHANGE_ADDRESS || connection->version < FIRST_VERSION)
+    if (!request || request->what == FL_CHANGE_ADDRESS)
         return;
     const struct fl_node_member *self = fl__roster_find(&node->roster, node->identity.incarnation);
     const char *replaces = request->replaces[0] != '\0' ? request->replaces : request->name;
@@ -145,7 +144,7 @@ void fl__membership_tick(struct fl_groups *groups, fl_time_us now)
         is_needed ? fl__network_reach(&groups->network, book->addresses[search->address]) : NULL;
     if (is_needed && !connection && now < search->begins_at + DIAL_US)
         return;
-    if (connection && connection->version >= FIRST_VERSION) {
+    if (connection) {
         for (int count = 0; find_suspect(groups, now, &claim); count++) {
             if (count == CLAIMS_MAX) {
                 search->begins_at = now;
@@ -164,7 +163,7 @@ void fl__membership_tick(struct fl_groups *groups, fl_time_us now)
 static int on_frame(struct fl__connection *connection, enum fl__mux_kind kind, uint64_t argument,
                     const uint8_t *payload, size_t size)
 {
-    if (kind <= FL__MUX_DATA || connection->version < FIRST_VERSION)
+    if (kind <= FL__MUX_DATA)
         return fl__streams_on_frame(connection, kind, argument, payload, size);
     struct fl_groups *groups =
         fl__container(connection->endpoint, struct fl_groups, network.streams.endpoint);

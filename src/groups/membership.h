@@ -7,7 +7,7 @@
  * process searches: it sends CLAIM to each process of its address book in turn, and asks for its addresses.
  * A process answers REMOVED only if it runs the group and has the proof of host/members/removal.h.
  *
- * These frames of net/connection.h need version 2. A text is its size (2 bytes) and its bytes.
+ * These are frames of net/connection.h. A text is its size (2 bytes) and its bytes.
  *
  *   kind         argument        payload
  *   11 INVITE    the group's id  cluster id (16), flags (1: learner 1, state on disk 2), and four texts: the

@@ -79,7 +79,7 @@ try_twice() { # PROGRAM ARGUMENTS EXPECTED PACKAGE...
 fairlead=$(pkg-config --variable=prefix fairlead)/bin/fairlead
 if is_due counter_node fairlead-tls; then
     node=$scratch/counter_node
-    sh "$here/counter.sh" "$fairlead" "$node" "$node" "$node" joins || fail "fails: counter_node"
+    sh "$here/counter.sh" "$fairlead" "$node" "$node" "$node" || fail "fails: counter_node"
 fi
 if is_due figure7 fairlead; then
     "$scratch/figure7" >"$scratch/log" 2>&1 || fail "fails: figure7: $(cat "$scratch/log")"

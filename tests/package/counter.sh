@@ -2,9 +2,7 @@
 # The encrypted counter of docs/library/event-loop.md on three nodes, each a build of examples/counter_node.c. The third first comes with a
 # certificate of another CA, and is refused with the reason.
 #
-#   counter.sh FAIRLEAD PROGRAM PROGRAM PROGRAM [joins]
-#
-# "joins": the programs call fl_member_open(), which those of releases before 0.8.0 do not.
+#   counter.sh FAIRLEAD PROGRAM PROGRAM PROGRAM
 set -eu
 scratch=$(mktemp -d)
 processes=
@@ -38,8 +36,6 @@ start "$4" own 3
 for number in 1 2 3; do
     await "the counter is [1-9]" "own-$number.log"
 done
-
-[ "${5:-}" = joins ] || exit 0
 
 # A fourth node joins with a longer list, and the third replaces itself after the loss of its directory.
 kill $!

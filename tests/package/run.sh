@@ -83,7 +83,7 @@ for example in counter words threads own_loop; do
 done
 cc -o "$scratch/counter_node" "$prefix/share/doc/fairlead/examples/counter_node.c" $(pkg-config --cflags --libs fairlead-tls)
 LD_LIBRARY_PATH="$(pkg-config --variable=libdir fairlead)" sh "$here/counter.sh" "$prefix/bin/fairlead" \
-    "$scratch/counter_node" "$scratch/project/counter_tls" "$scratch/project/counter_tls-static" joins || fail "see above"
+    "$scratch/counter_node" "$scratch/project/counter_tls" "$scratch/project/counter_tls-static" || fail "see above"
 cc -o "$scratch/replica_counter" "$prefix/share/doc/fairlead/examples/replica_counter.c" $(pkg-config --cflags --libs fairlead-tls)
 (
     cd "$scratch"

@@ -5,6 +5,7 @@
 #include "admin/state/errors.h"
 
 #include "admin/state/voters.h"
+#include "base/faults.h"
 #include "host/common/machine_report.h"
 #include "host/look.h"
 #include "host/members/rivals.h"
@@ -101,6 +102,9 @@ static void explain_delay(struct fl__reply *reply, const struct fl_node_status *
     char cause[2 * FL_NAME_MAX + 128];
     if (loads_snapshot(status))
         snprintf(cause, sizeof cause, "behind: %s loads a snapshot", status->name);
+    else if (is_write && (status->faults & FL__FAULT(BELOW_FLOOR)))
+        snprintf(cause, sizeof cause, "%s takes no writes: %s; run fairlead upgrade finish", status->name,
+                 fl__fault_row(FL__NODE_FAULT_BELOW_FLOOR)->cause);
     else if (is_write && status->held_back_by != 0)
         snprintf(cause, sizeof cause, "held back: even the fastest follower, %s, applies writes too slowly",
                  fl__overview_held_back_by(status));

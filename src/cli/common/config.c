@@ -1,6 +1,6 @@
 /* config.c - reads the settings of `serve` from the configuration file. base/config_line.h has its syntax.
  *
- * * Names are those of the options without dashes; "redis.NAME" is a setting as CONFIG SET takes it, which
+ * Names are those of the options without dashes; "redis.NAME" is a setting as CONFIG SET takes it, which
  * CONFIG REWRITE writes and the server checks when it opens. A name stands once. A mistake stops the reading:
  * a server must not start with half of its settings. */
 #include "cli/common/settings.h"
@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unictype.h>
+#include <unistr.h>
 
 struct reader {
     struct fl__settings *settings;
@@ -127,6 +129,32 @@ static bool take_value(struct reader *reader)
     return is_taken;
 }
 
+/* Web pages, word processors and Chinese keyboards give characters that look like a blank, like an opening
+ * quote, or like nothing. Outside of quotes, they would silently become part of a name or a path. */
+static bool check_characters(const struct reader *reader)
+{
+    const struct fl__config_line *line = &reader->line;
+    const uint32_t deceptive = UC_CATEGORY_MASK_Zs | UC_CATEGORY_MASK_Cf | UC_CATEGORY_MASK_Pi;
+    const bool is_quoted = line->kind != FL__CONFIG_BAD_QUOTES && line->value.size > 0 &&
+                           strchr("\"'", line->value.data[0]) != NULL;
+    const uint8_t *at = (const uint8_t *)line->content.data;
+    const uint8_t *end = at + line->content.size - (is_quoted ? line->value.size : 0);
+    while (at < end) {
+        ucs4_t character;
+        at += u8_mbtouc(&character, at, (size_t)(end - at));
+        if (character == ' ' || !uc_is_general_category_withtable(character, deceptive))
+            continue;
+        fl__say_error(FL__CODE_CONFIG_FILE,
+                      "%s, line %u: the character U+%04X is invisible, or only looks like a space or a quote",
+                      reader->path, line->number, (unsigned)character);
+        fl__say_fact(
+            "do",
+            "type the line again, with ordinary spaces and quotes; a value in quotes may hold that character");
+        return false;
+    }
+    return true;
+}
+
 /* False: the error was printed. */
 static bool take_line(struct reader *reader)
 {
@@ -152,12 +180,6 @@ static bool take_line(struct reader *reader)
                       "%s, line %u: a value that begins with %c must end with the next one", reader->path,
                       line->number, line->value.data[0]);
         fl__say_fact("given", "%.*s", (int)line->value.size, line->value.data);
-        break;
-    case FL__CONFIG_NO_BREAK_SPACE:
-        fl__say_error(FL__CODE_CONFIG_FILE, "%s, line %u: there is a no-break space before the value",
-                      reader->path, line->number);
-        fl__say_fact("do", "type an ordinary space instead: web pages and word processors insert no-break "
-                           "spaces");
         break;
     }
     return false;
@@ -185,7 +207,7 @@ bool fl__config_read(struct fl__settings *settings, const char *path)
     struct fl__config_lines lines = {.rest = fl__bytes_of(text)};
     bool good = true;
     while (good && fl__config_next_line(&lines, &reader.line))
-        good = take_line(&reader);
+        good = check_characters(&reader) && take_line(&reader);
     good = good && check_lists_ended(&reader);
     for (unsigned i = 0; i < FL__OPTIONS_MAX; i++)
         free(reader.seen[i]);

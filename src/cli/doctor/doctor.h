@@ -130,6 +130,8 @@ void fl__absence_say_rescue(struct fl__findings *out, const struct fl__exam *exa
 
 fl__node_rule fl__rules_refusal_peers;
 fl__node_rule fl__rules_refusal_files;
+/* The remedy for a node whose version is too old. */
+void fl__rules_refusal_say_upgrade(struct fl__findings *out, const struct fl__exam *exam);
 bool fl__certificate_has_expired(const struct fl__view *view); /* By its own clock, or by our handshake. */
 /* How to find and to end a cluster that was bootstrapped by accident. `condition` begins the sentence. */
 void fl__rules_refusal_say_accident(struct fl__findings *out, const char *label, const char *condition);

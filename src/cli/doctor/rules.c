@@ -199,7 +199,6 @@ static void find_disagreement(const struct fl__exam *exam, const struct fl__view
 
 static void find_too_old(const struct fl__exam *exam, const struct fl__view *view, struct fl__findings *out)
 {
-    (void)exam;
     if (!fl__view_is_too_old(view))
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_TOO_OLD, "%s runs version %s, which is too old", view->name,
@@ -207,8 +206,7 @@ static void find_too_old(const struct fl__exam *exam, const struct fl__view *vie
     fl__finding_say(out, "now",
                     "its health is unknown: this program checks only version " FL__OLDEST_VERSION
                     " and later");
-    fl__finding_say(out, "do", FL__UPGRADE_ROLLING);
-    fl__finding_say(out, "or", FL__UPGRADE_STOPPED);
+    fl__rules_refusal_say_upgrade(out, exam);
 }
 
 static void find_versions(const struct fl__exam *exam, struct fl__findings *out)
@@ -220,13 +218,17 @@ static void find_versions(const struct fl__exam *exam, struct fl__findings *out)
     if (!differ)
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_VERSIONS, "the nodes run different versions");
-    for (unsigned i = 0; i < exam->survey.count; i++)
-        if (exam->survey.views[i].answers)
-            fl__finding_say(out, "now", "%s: %s", fl__view_name(&exam->survey.views[i]),
-                            exam->survey.views[i].version);
+    bool is_below_floor = false;
+    for (unsigned i = 0; i < exam->survey.count; i++) {
+        const struct fl__view *view = &exam->survey.views[i];
+        is_below_floor |= fl__view_has(view, FL__FAULT(BELOW_FLOOR));
+        if (view->answers)
+            fl__finding_say(out, "now", "%s: %s", fl__view_name(view), view->version);
+    }
     fl__finding_say(
         out, "do",
-        "upgrade the older nodes one at a time. Before each, wait until all others have caught up");
+        "%supgrade the older nodes one at a time. Before each, wait until all others have caught up",
+        is_below_floor ? "first run fairlead upgrade finish, or no upgraded node serves. Then " : "");
 }
 
 static void find_upgrade(const struct fl__exam *exam, struct fl__findings *out)

@@ -161,6 +161,19 @@ static void say_other_cluster(struct fl__findings *out, const struct fl__exam *e
                     other->peer, other->name);
 }
 
+/* Every leader that this program talks to opens the data of all older versions. */
+void fl__rules_refusal_say_upgrade(struct fl__findings *out, const struct fl__exam *exam)
+{
+    const struct fl__view *leader = fl__survey_leading(&exam->survey);
+    if (leader != NULL) {
+        fl__finding_say(out, "do", "start the older node with version %s, which the leader %s runs",
+                        leader->version, leader->name);
+        return;
+    }
+    fl__finding_say(out, "do", FL__UPGRADE_ROLLING);
+    fl__finding_say(out, "or", FL__UPGRADE_STOPPED);
+}
+
 static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
                        const struct fl__peer_refusal *refusal)
 {
@@ -183,8 +196,7 @@ static void say_remedy(struct fl__findings *out, const struct fl__exam *exam, co
         fl__finding_say(out, "do", "run a data node in place of the witness");
         break;
     case FL_REFUSAL_VERSION:
-        fl__finding_say(out, "do", FL__UPGRADE_ROLLING);
-        fl__finding_say(out, "or", FL__UPGRADE_STOPPED);
+        fl__rules_refusal_say_upgrade(out, exam);
         break;
     case FL_REFUSAL_APPLICATION:
         fl__finding_say(out, "do",

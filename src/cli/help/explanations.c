@@ -290,9 +290,9 @@ static const struct fl_explanation pages[] = {
      "A release talks only to the previous release. Of an older node, this program shows the version, and nothing about its "
      "health. The node may work well. Unless a newer node leads, the program does not act on the cluster.",
      "An upgrade has left out version 0.11.0. Or only this program was upgraded, and not the nodes.",
-     "Either go back to the version that the others run, upgrade all nodes to 0.11.0 one at a time, run `fairlead upgrade "
-     "finish`, and then upgrade to this version; or stop all nodes, copy their directories, and start all with this "
-     "version. See docs/server/upgrades.md."},
+     "If a newer node leads, start the old nodes with its version. Otherwise, unless a node of this version has led, run the "
+     "old version on all nodes, upgrade them to 0.11.0 one at a time, run `fairlead upgrade finish`, and then upgrade to this "
+     "version; or stop all nodes, copy their directories, and start all with this version. See docs/server/upgrades.md."},
     {FL__CODE_CHANGE_BUSY, "error", "another membership change is in progress",
      "The cluster makes one membership change at a time. This command changed nothing.",
      "A node was added or replaced a short while ago, and is still catching up; or another command is "
@@ -350,7 +350,7 @@ static const struct fl_explanation pages[] = {
     {FL__CODE_CHANGE_VERSION, "error", "a node's version does not support this",
      "The cluster's level does not allow this change, or the new node cannot run at that level. Nothing was changed.",
      "An upgrade is not complete, or the new node is older than the cluster.",
-     "See what is missing: fairlead upgrade check."},
+     "Start the new node with the leader's version. fairlead upgrade check shows whether an upgrade is incomplete."},
     {FL__CODE_CHANGE_SCRIPTS, "error", "the new node computes Lua scripts differently",
      "Every node runs each script, so the new node could get other data than the members. Nothing was changed.",
      "Its build has another processor, compiler or Lua than the leader's. At its start, each node runs a script with "

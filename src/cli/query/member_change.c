@@ -337,9 +337,10 @@ static void say_data_voters(const struct fl__survey *survey, const struct fl__me
 
 static void say_version(const struct fl__outcome *outcome, const char *options)
 {
-    fl__say_fact("now", "%s",
-                 outcome->member[0] != '\0' ? outcome->member : "the cluster's level is too low");
-    fl__say_fact("do", "fairlead upgrade check%s", options);
+    const char *name = outcome->member[0] != '\0' ? outcome->member : "a node";
+    fl__say_fact("now", "%s runs an older version than the cluster needs, or has no snapshots", name);
+    fl__say_fact("do", "start %s with the program that the leader runs", name);
+    fl__say_fact("more", "fairlead upgrade check%s", options);
 }
 
 static void say_without_learner(struct fl__membership_request change, const char *options)

@@ -36,6 +36,8 @@ bool fl__too_old_say(const struct fl__survey *survey)
     }
     fl__say_fact("do", FL__UPGRADE_ROLLING);
     fl__say_fact("or", FL__UPGRADE_STOPPED);
-    fl__say_fact("more", "until then, use the `fairlead` program of the old version for this cluster");
+    fl__say_fact(
+        "more",
+        "until then, use the `fairlead` program of the old version for this cluster, but not its advice about versions");
     return true;
 }

@@ -2,12 +2,13 @@
 #include "groups/net/connection.h"
 
 #include "host/common/options.h"
+#include "host/net/frame_kinds.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <xxhash.h>
 
-#define VERSION_MIN 1
+#define VERSION_MIN 2
 #define VERSION_MAX 2
 #define CHECKSUM_AT 12
 #define HELLO_SIZE 28 /* Without the name. */
@@ -308,8 +309,7 @@ static int take_hello(struct fl__connection *connection, uint64_t nonce, const u
         return refuse_protocol(connection);
     const uint32_t versions = fl__load32(payload + 8);
     if ((versions & 0xffff) > VERSION_MAX || versions >> 16 < VERSION_MIN)
-        return refuse(connection, FL_EVERSION,
-                      "the two have no protocol version in common; upgrade the older one");
+        return refuse(connection, FL_EVERSION, FL__PROTOCOLS_DIFFER);
     if (memcmp(payload + 12, endpoint->set_id, sizeof endpoint->set_id) != 0)
         return refuse(connection, FL_ECLUSTER,
                       "it has another set id; check the ids and the members' addresses");
@@ -321,7 +321,6 @@ static int take_hello(struct fl__connection *connection, uint64_t nonce, const u
     if (result != FL_OK)
         return result;
     connection->peer_nonce = nonce;
-    connection->version = versions >> 16 < VERSION_MAX ? versions >> 16 : VERSION_MAX;
     if (!decides(connection))
         return FL_OK;
     if (fl__connection_find(endpoint, nonce, connection->peer_name)) {

@@ -18,7 +18,7 @@
  *
  * Both ends begin with HELLO. Both processes may dial, so the one with the lower nonce decides. It sends
  * READY; or SURPLUS if it has another connection to that process, which then closes this one. streams.c has
- * the kinds from OPEN to DATA. Version 2 adds those of groups/membership.h.
+ * the kinds from OPEN to DATA. groups/membership.h has the later ones.
  *
  * PONG acknowledges the data before its PING. Unacknowledged data is limited to a window: what the link
  * carries in two round trips, and at least what it carries in 25 ms, up to 64 KiB. So the queues in the
@@ -90,7 +90,6 @@ struct fl__connection {
     bool is_dialed, is_up, is_closing;
     int error;           /* Why it is closing. */
     uint64_t peer_nonce; /* 0: it has not said HELLO. */
-    uint32_t version;    /* The highest that both processes speak. */
     char peer_name[FL_NAME_MAX];
     uint64_t round_capacity; /* Bytes of DATA that the link has lately carried in `round_us`. */
     bool is_answering;       /* A PONG has come within `answer_us`, */

@@ -12,11 +12,11 @@
 #define FL__PROTOCOL_MAX 10
 #define FL__PROTOCOL_LOGINS 10 /* From here on a HELLO can carry the login of a joining server. */
 
-/* What the operator of two nodes without a common protocol is told. */
-#define FL__PROTOCOLS_DIFFER                                                                                   \
-    "the two versions have no protocol in common. Either go back to the older one, and upgrade one node at a " \
-    "time through each release from 0.11.0 on, with `fairlead upgrade finish` after each; or stop all nodes, " \
-    "copy their directories, and start all with the newer version"
+/* What the operator of two nodes without a common protocol is told. It must fit into a status's `damage`. */
+#define FL__PROTOCOLS_DIFFER                                                                                 \
+    "the two versions have no protocol in common. Copy all directories, and start all nodes with the "       \
+    "newer one; or, unless that has led, run the older one, and first upgrade to 0.11.0, with "              \
+    "`fairlead upgrade finish`"
 
 /* Each row has the name, the number in the frame's header, whether bodies may follow the meta, and whether
  * the frame may travel in parts (large_frames.h). */

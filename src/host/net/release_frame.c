@@ -1,7 +1,7 @@
 /* release_frame.c - the byte format of RELEASE. Later releases may add bytes at its end.
  *
  * It has the numbers of FIELDS with 8 bytes each, the label as a text, and the sender's release record
- * in the format of level 17. Two more numbers follow: the report's fingerprint, and the record's void_until. */
+ * in the format of level 17. The report's fingerprint and the record's void_until follow. */
 #include "host/net/release_frame.h"
 
 #include "host/common/limits.h"

@@ -304,16 +304,11 @@ static const char *keep_scores(struct fl__bytes value)
 
 /* ---------------------------------------------------------------------------------------------------- all */
 
-/* Blanks at its ends, and what begins a comment, would not come back from the configuration file. */
 static const char *check_text(struct fl__bytes value)
 {
-    for (size_t k = 0; k < value.size; k++) {
-        bool is_end = k == 0 || k + 1 == value.size;
-        char c = value.data[k];
-        if ((unsigned char)c < ' ' || c == 127 || (c == ' ' && is_end) ||
-            (c == ';' && (k == 0 || value.data[k - 1] == ' ')))
+    for (size_t k = 0; k < value.size; k++)
+        if ((unsigned char)value.data[k] < ' ' || value.data[k] == 127)
             return "argument holds what a line of the configuration file cannot hold";
-    }
     return NULL;
 }
 

@@ -88,7 +88,7 @@ TEST(test_an_old_follower_is_neither_healthy_nor_down)
     assert_says(status, "too old: 0.9.0");
     assert_int_equal(codes[1], FL__EXIT_DEGRADED);
     assert_says(doctor, "n3 runs version 0.9.0, which is too old [FL1073]");
-    assert_names_both_paths(doctor);
+    assert_says(doctor, "start the older node with version 0.11.0, which the leader n1 runs");
     assert_null(strstr(doctor, "does not answer"));
     assert_null(strstr(doctor, "out of reach"));
     free(status);

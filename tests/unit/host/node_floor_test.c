@@ -1,5 +1,5 @@
-/* node_floor_test.c - a cluster whose data is below the floor gets this version: F1 to F3 of level.c. An older
- * version is a node with a limit on the level that it knows. */
+/* node_floor_test.c - a cluster whose data is below the floor gets this version: F1 to F3 of level.c. An
+ * older version is a node with a limit on the level that it knows. */
 #include "host/common/limits.h"
 #include "host/node/faults.h"
 #include "host/node/host.h"

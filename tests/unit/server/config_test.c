@@ -100,7 +100,7 @@ static void test_values_are_checked_before_anything_is_changed(void **state)
         if (strstr(text, refused[k][1]) == NULL)
             fail_msg("%s: %s", refused[k][0], text);
     }
-    static const char *const bad[] = {"\" a\"", "\"a \"", "\"a ;b\"", "\";a\"", "\"a\\nb\""};
+    static const char *const bad[] = {"\"a\\nb\"", "\"a\\x7f\""};
     for (size_t k = 0; k < sizeof bad / sizeof bad[0]; k++) {
         client_queue_text(client, "CONFIG SET proc-title-template ");
         client_queue_text(client, bad[k]);
