@@ -209,8 +209,7 @@ const witnessWays = {
   }),
   'only the witness has the last writes': async (cluster) => {
     await rm(join(cluster.directory, 'n1'), { recursive: true });
-    await cluster.command('up', '--dir', cluster.directory); // It may end while n1 still catches up.
-    await until('n1 is ready', async () => (await cluster.node('n1'))?.ready, cluster.waiting(60, 50));
+    await cluster.must('up', '--dir', cluster.directory);
     for (const name of ['n1', 'n2']) await expectCount(cluster, name, '150');
   },
   'its archive': async (cluster) => {

@@ -65,7 +65,7 @@ function checkNumbers(told, name) {
 
 async function main() {
   await cluster.up();
-  assert.deepEqual((await doctor()).codes, []);
+  assert.deepEqual((await doctor()).codes, ['FL4015']); // All nodes run on one machine.
   const { told, stop } = follow();
   const of = (event, node) => told.filter((one) => one.event === event && one.node === node);
   await until('three nodes that are ready', () => cluster.names.every((name) => of('ready', name).length > 0));

@@ -166,8 +166,10 @@ void fl__rules_refusal_say_upgrade(struct fl__findings *out, const struct fl__ex
 {
     const struct fl__view *leader = fl__survey_leading(&exam->survey);
     if (leader != NULL) {
-        fl__finding_say(out, "do", "start the older node with version %s, which the leader %s runs",
-                        leader->version, leader->name);
+        fl__finding_say(
+            out, "do",
+            "start the older node with version %s, which the leader %s runs: docs/server/upgrades.md",
+            leader->version, leader->name);
         return;
     }
     fl__finding_say(out, "do", FL__UPGRADE_ROLLING);

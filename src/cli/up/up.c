@@ -574,6 +574,9 @@ static bool all_applied(const struct up *up, uint64_t index)
             continue;
         if (!view->answers || (fl__view_impairment(&up->survey, view) == NULL && view->applied < index))
             return false;
+        /* all_ready() may have seen the leader's list from just before this node was added. */
+        if (up->is_lost[i] && !fl__member_is_settled(&up->survey, view))
+            return false;
     }
     return true;
 }

@@ -122,13 +122,17 @@ bool fl__level_is_below_floor(const struct fl_node *node)
 {
     /* F3. The first entry of every log has level 1, so only the newest configuration can tell. */
     const bool is_exempt = node->roster.level == FL__LEVEL_FIRST && !node->level->requires_snapshots;
-    return fl__node_level(node) < fl__level_floor(node) && !is_exempt;
+    const uint32_t floor = fl__level_floor(node);
+    /* No command can precede the first entry, so a new cluster need not wait for its commit. */
+    const bool has_begun_at_floor = node->roster.level >= floor && node->roster.began[floor] == 1;
+    return !has_begun_at_floor && !is_exempt && fl__node_level(node) < floor;
 }
 
 bool fl__level_is_cluster_below_floor(const struct fl_node *node)
 {
     const struct fl_status *status = &node->status;
-    if (!status->has_leader || !fl__level_is_below_floor(node))
+    const bool has_raise = node->roster.level >= fl__level_floor(node); /* It may be uncommitted. */
+    if (has_raise || !status->has_leader || !fl__level_is_below_floor(node))
         return false;
     /* A replica whose build awaits its admission applies nothing, so only its log shows how far it is. */
     const bool has_committed_log = fl_raft_term_at(node->raft, status->commit) == status->term &&

@@ -11,8 +11,8 @@
  *        No command enters the log below the floor.
  *   V15  No command is refused because of a level that was in force when the command was sent. This is also
  *        checked in runs without an upgrade.
- *   A9   Some processes name their application, and others do not. No node refuses a
- *        peer or a directory as another application's. */
+ *   A9   Some processes name their application, and others do not. No node refuses a peer or a directory as
+ *        another application's. */
 #include "sim/nodes/upgrade.h"
 
 #include <fairlead/server.h>
