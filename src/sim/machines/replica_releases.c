@@ -375,7 +375,7 @@ static void begin_rollout(struct fl__replica_history *history)
     struct fl__replica_releases *releases = &history->releases;
     struct fl__chance *chance = &releases->chance;
     const struct fl_sim_life *life = history->life;
-    const uint64_t edit = fl__chance_below(chance, 2 * LOGIC);
+    const uint64_t edit = fl__chance_below(chance, (uint64_t)2 * LOGIC);
     struct fl__sim_build *build = &releases->builds[releases->build_count];
     *build = *releases->target;
     build->source[0] = (char)('A' + releases->build_count++);
