@@ -115,11 +115,6 @@ TEST(test_a_sentinel_client_may_time_out_while_writes_are_held_back)
     expect_pass_by_exemption(1556269760, FL__EXEMPT_HELD_BACK);
 }
 
-TEST(test_a_follower_that_answers_writes_too_late_may_close_connections)
-{
-    expect_pass_by_exemption(1556274265, FL__EXEMPT_LATE_FOLLOWER);
-}
-
 /* Each voter reaches three of four. Only the voter with the small disk reaches no slow one. */
 TEST(test_the_operator_frees_space_for_the_only_voter_with_a_fast_majority)
 {
@@ -153,7 +148,20 @@ TEST(test_writes_through_the_other_data_node_count_while_a_healed_witness_leads)
 /* The leader does not reach the witness, so it holds no writes back for the healed, slow follower. */
 TEST(test_writes_through_the_leader_count_while_they_outrun_the_only_healed_data_node)
 {
-    expect_pass_by_exemption(699971820, FL__EXEMPT_OUTRUN_FOLLOWER);
+    struct fl_sim_options options = lasting_options();
+    struct fl_sim_result result;
+    options.mode = FL_SIM_ANY;
+    options.seed = 699971820;
+    options.without = 1u << FL_SIM_DISCOVERY;
+    fl_sim_run(&options, &result);
+    if (result.failed)
+        fail_msg("%s", result.text);
+    assert_true(fl_sim_has_exemption(&result, FL__EXEMPT_OUTRUN_FOLLOWER));
+}
+
+TEST(test_writes_count_while_they_outrun_one_of_several_followers)
+{
+    expect_pass_by_exemption(1556274265, FL__EXEMPT_OUTRUN_FOLLOWER);
 }
 
 TEST(test_a_seed_gives_the_same_run_again)
