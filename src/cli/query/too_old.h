@@ -11,9 +11,10 @@
 
 /* The two upgrade paths, as the facts "do" and "or" of a message. A leader of this version raises the level
  * at once, which ends the way back. */
-#define FL__UPGRADE_ROLLING                                                                                             \
-    "unless a node of this version has led: run the old version on all nodes, upgrade all nodes to " FL__OLDEST_VERSION \
-    " one at a time, run `fairlead upgrade finish`, and then upgrade to this version"
+#define FL__UPGRADE_ROLLING                                                                                  \
+    "unless a node of this version has led: run the old version on all nodes, "                              \
+    "upgrade all nodes to " FL__OLDEST_VERSION " one at a time, run `fairlead upgrade finish`, "             \
+    "and then upgrade to this version"
 #define FL__UPGRADE_STOPPED                                                                                  \
     "stop all nodes, copy their directories, and start all with this version: docs/server/upgrades.md"
 
