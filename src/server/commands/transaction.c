@@ -63,9 +63,8 @@ void fl__transaction_queue(struct fl__client *client, const struct fl__command *
         return;
     }
     int result;
-    const bool is_for_keyspace =
-        command->class == FL__CLASS_READ || command->class == FL__CLASS_WRITE || command->selects_database;
-    const bool is_hole = !is_for_keyspace;
+    const bool is_about_keys = command->class == FL__CLASS_READ || command->class == FL__CLASS_WRITE;
+    const bool is_hole = !is_about_keys && !command->selects_database;
     multi->selects |= command->selects_database;
     multi->publishes |= command->publishes;
     multi->runs_lua |= (command->marks & FL__RUNS_LUA) != 0;

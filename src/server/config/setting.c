@@ -605,7 +605,7 @@ struct parts {
     const struct fl__bytes *password; /* The value of requirepass; NULL: the call does not change it. */
 };
 
-/* Programs that need noeviction often set it when they start. That changes nothing while it is in force. */
+/* A noeviction that is in force on this node is accepted at once, and proposed later: shared_settings.h. */
 static bool needs_entry(const struct fl_server *server, uint32_t setting, struct fl__bytes value)
 {
     return settings[setting].is_of_cluster &&

@@ -555,10 +555,7 @@ static bool draws_residue(const struct fl__replica_state *state)
 {
     const struct fl__replica_history *history = state->history;
     const bool has_one_program = !history->programs.has_versions && !history->life->plan.has_releases;
-    const struct fl__sessions *loaded = &state->observer.dispatcher->sessions;
-    const bool knows_saver =
-        loaded->applied == 0 || loaded->has_inputs; /* A reset, or a file with a trailer. */
-    if (history->residue_chance == 0 || !history->programs.is_compared || !has_one_program || !knows_saver)
+    if (history->residue_chance == 0 || !history->programs.is_compared || !has_one_program)
         return false;
     return draws_failure(state, history->residue_chance);
 }
