@@ -291,12 +291,10 @@ const tests = {
 
   async 'a write whose answer was lost is not sent again, a read is'() {
     const sent = [];
-    const info = '*1\r\n*3\r\n$3\r\nget\r\n:2\r\n*1\r\n+readonly\r\n';
     const { port, close } = await serve((socket, text) => {
       const words = text.split('\r\n').filter((word) => /^[A-Z]/.test(word));
       sent.push(words[0]);
-      if (words[0] === 'COMMAND') socket.write(words[2] === 'GET' ? info : '*1\r\n*-1\r\n');
-      else if (sent.filter((word) => word === 'GET').length === 2) socket.write('$2\r\nok\r\n');
+      if (sent.filter((word) => word === 'GET').length === 2) socket.write('$2\r\nok\r\n');
       else socket.destroy();
     });
     const node = ['--to', 'node', '--node', `127.0.0.1:${port}`];
@@ -310,12 +308,27 @@ const tests = {
     close();
   },
 
+  async 'of the commands that no node answers, only a write has an unknown outcome'() {
+    const { port, close } = await serve(() => {});
+    const ask = (...words) => run('cli', '--to', 'node', '--node', `127.0.0.1:${port}`, '--timeout', '1s', ...words);
+    for (const words of [['GET', 'A'], ['XINFO', 'STREAM', 'A']]) {
+      const read = await ask(...words);
+      assert.equal(read.code, 4, read.stderr);
+      assert.doesNotMatch(read.stderr, /FL1050/);
+    }
+    for (const words of [['SET', 'A', 'B'], ['ONCE', 't', 'INCR', 'A'], ['NO-SUCH-COMMAND']]) {
+      const write = await ask(...words);
+      const wasSent = !/FL1030/.test(write.stderr); // A busy machine may need the whole second to connect.
+      assert.equal(write.code, wasSent ? 6 : 4, write.stderr);
+    }
+    close();
+  },
+
   async 'what stands behind ONCE is sent again, but for a transaction, whose commands are lost'() {
     let count = 0;
     const { port, close } = await serve((socket, text) => {
       const [word] = text.split('\r\n').filter((line) => /^[A-Z]/.test(line));
       if (word === 'MULTI') socket.write('+OK\r\n');
-      else if (word === 'COMMAND') socket.write('*1\r\n*-1\r\n');
       else if (word === 'ONCE' && count++ === 1) socket.write(':7\r\n');
       else if (word === 'ONCE') socket.destroy();
       else socket.write('+QUEUED\r\n');

@@ -13,8 +13,11 @@ const root = mkdtempSync(join(tmpdir(), 'fairlead-fatal-'));
 const directory = join(root, 'cluster');
 const cluster = new Cluster({ binary, directory, size: 3, port });
 
+// On a busy machine, the default timeouts may be too short. No command here waits for the end of this one.
+const PATIENT = ['--timeout', '50s'];
+
 const run = (verb, ...words) => cluster.command(verb, '--dir', directory, ...words);
-const cli = async (...words) => (await cluster.must('cli', '--dir', directory, ...words)).trim();
+const cli = async (...words) => (await cluster.must('cli', '--dir', directory, ...PATIENT, ...words)).trim();
 const count = (name, text) => readFileSync(join(directory, name, 'log'), 'utf8').split(text).length - 1;
 
 function secret(name) {
@@ -25,9 +28,8 @@ function secret(name) {
 // A thread of its own writes the log, so the status may be ahead of it.
 const awaitLine = (name, text) => until(`"${text}" in the log of ${name}`, () => count(name, text) > 0);
 
-// On a busy machine, the 2 s of `status` and `doctor` may be too few.
 async function expect(code, pattern, verb, ...words) {
-  const result = await run(verb, ...words, '--timeout', '30s');
+  const result = await run(verb, ...words, ...PATIENT);
   const text = result.stdout + result.stderr;
   assert.match(text, pattern);
   assert.equal(result.code, code, text);
@@ -61,7 +63,7 @@ async function skipsEverywhere() {
   await cli('acl', 'setuser', 'app', 'on', '>app-secret', '~*', '+@all', '-fairlead|skip');
   await cli('acl', 'setuser', 'rescue', 'on', '>rescue-secret', '+fairlead');
   // The right that this entry would grant must not count when the nodes check who may skip it.
-  await run('cli', '--timeout', '10s', 'acl', 'setuser', 'app', '+fairlead|skip', '&fatal-entry');
+  await run('cli', ...PATIENT, 'acl', 'setuser', 'app', '+fairlead|skip', '&fatal-entry');
   const index = await supervise(cluster.names);
   for (const name of cluster.names) {
     assert.equal(readFileSync(join(directory, `${name}.deaths`)).length, 2);
@@ -72,12 +74,7 @@ async function skipsEverywhere() {
 
   await expect(3, new RegExp(`acl setuser app.*\n.*skip ${index} --dir`, 'i'), 'status');
   await expect(5, new RegExp(`FL4028[^]*acl setuser app[^]*skip ${index} --dir`, 'i'), 'doctor');
-  // The command may repeat the read until its time is over. On a busy machine it may get no answer in that time.
-  let refusal;
-  for (const seconds of [1, 5, 30]) {
-    refusal = await run('cli', '--timeout', `${seconds}s`, 'get', 'before');
-    if (!/FL1030|no answer within/.test(refusal.stderr)) break;
-  }
+  const refusal = await run('cli', ...PATIENT, 'get', 'before');
   assert.match(refusal.stdout + refusal.stderr, new RegExp(`skip ${index} --node \\S+ \\[FL3019\\]`));
 
   await expect(1, /no node has stopped at entry/, 'skip', String(index + 1), '--yes');
@@ -97,7 +94,7 @@ async function copiesFromTheNodeThatSurvived() {
   await cluster.must('stop', 'n2', '--dir', directory);
   writeFileSync(join(directory, 'n2', 'immune'), '');
   await cluster.start('n2');
-  await run('cli', '--timeout', '10s', 'set', 'fatal-entry', '2');
+  await run('cli', ...PATIENT, 'set', 'fatal-entry', '2');
   const index = await supervise(['n1', 'n3']);
   await expect(0, /n2 applied it[^]*done/, 'skip', String(index), '--yes');
   assert.match(await cli('get', 'fatal-entry'), /2/);
@@ -115,7 +112,7 @@ async function survivesTheLossOfItsRecord() {
   rmSync(join(directory, 'n2', 'immune'));
   await cluster.start('n2');
   await cluster.settle();
-  await run('cli', '--timeout', '10s', 'set', 'fatal-entry', '3');
+  await run('cli', ...PATIENT, 'set', 'fatal-entry', '3');
   const index = await supervise(cluster.names, loseSharedMemory);
   await expect(1, /may have applied it[^]*--force/, 'skip', String(index), '--yes');
   // A store into the mapped file then raises SIGBUS, as it does on a full file system that copies on write.

@@ -17,6 +17,7 @@
 #include "cli/prompt/prompt_print.h"
 #include "cli/prompt/prompt_words.h"
 #include "cli/query/route.h"
+#include "keyspace/entry/command.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -96,22 +97,19 @@ static bool is_exec(const struct fl__typed *words)
            (fl__typed_have(words, 0, "once") && fl__typed_have(words, words->count - 1, "exec"));
 }
 
-/* Whether a command only reads, as the node that is asked now tells. */
-static bool only_reads(struct session *session, const struct fl__typed *words, fl_time_us until)
+/* The program's own table tells, because no node may be there to ask. A command that the table lacks may
+ * write. */
+static bool only_reads(const struct fl__typed *words)
 {
-    const struct fl__word question[] = {{"COMMAND", 7}, {"INFO", 4}, words->list[0]};
-    struct fl__talk *talk = &session->route.talk;
-    const struct fl__answer *answer = &talk->answer;
-    const bool publishes = fl__typed_have(words, 0, "publish") || fl__typed_have(words, 0, "spublish");
-    /* The answer: an array of one array of name, arity, flags, ... */
-    if (fl__talk_send(talk, question, 3, until) != FL__READ_WHOLE ||
-        fl__talk_hear(talk, until) != FL__READ_WHOLE || answer->part_count < 5)
+    struct fl__bytes name[2]; /* The command, and perhaps its subcommand. */
+    const uint32_t count = words->count < 2 ? 1 : 2;
+    for (uint32_t k = 0; k < count; k++)
+        name[k] = (struct fl__bytes){words->list[k].text, words->list[k].size};
+    const struct fl__command *command = fl__command_look_up(fl_server_commands(), name, count);
+    if (command == NULL)
         return false;
-    for (size_t k = 5; k < fl__part_after(answer, 4); k++) {
-        if (fl__part_is(answer, k, "readonly") || (fl__part_is(answer, k, "pubsub") && !publishes))
-            return true;
-    }
-    return false;
+    const bool listens = (command->flags & FL__PUBSUB) && !command->publishes;
+    return (command->flags & FL__READONLY) || listens;
 }
 
 static int say_unknown(const struct session *session, const char *before, enum fl__read heard)
@@ -157,16 +155,20 @@ static int settle(struct session *session, const struct fl__typed *words, enum f
         until = fl__now() + 1000000;
     if (heard == FL__READ_INTERRUPT && session->terminal)
         fputc('\n', stdout);
-    bool there = go_on(session, heard == FL__READ_END ? "closed the connection" : "has not answered", until);
+    const bool is_read = only_reads(words);
+    const bool may_repeat = heard == FL__READ_END && (is_read || is_done_once);
+    const bool needs_node = may_repeat || !session->single;
+    const char *why = heard == FL__READ_END ? "closed the connection" : "has not answered";
+    const bool has_node = needs_node && go_on(session, why, until);
     if (queued) {
         fl__say_error(FL__CODE_MULTI_GONE, "the transaction was lost with %s; none of it was executed",
                       before);
         return FL__EXIT_REFUSED;
     }
-    if (!there || !(is_done_once || only_reads(session, words, until)))
-        return say_unknown(session, before, heard);
-    if (heard == FL__READ_END && fl__now() < until)
+    if (may_repeat && has_node && fl__now() < until)
         return FL__EXIT_OK;
+    if (!is_read)
+        return say_unknown(session, before, heard);
     fl__say_error(FL__CODE_UNREACHABLE, "%s did not answer", before);
     return FL__EXIT_UNREACHABLE;
 }
