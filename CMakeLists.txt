@@ -15,7 +15,7 @@ list(JOIN fl_version . fl_version)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/fairlead/raft.h)
 project(fairlead VERSION ${fl_version} DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
 set(FL_DATE 2027-01-08) # Of this version, for the manual's pages.
-set(FL_ABI 1) # The soname's number: rises when programs that are linked already can no longer run (docs/design/node.md#binary-compatibility).
+set(FL_ABI 2) # The soname's number: rises when programs that are linked already can no longer run (docs/design/node.md#binary-compatibility).
 
 include(GNUInstallDirs)
 
@@ -154,7 +154,7 @@ fl_floor(tls LINK PkgConfig::openssl)
 fl_floor(log LINK PkgConfig::xxhash)
 fl_floor(host LINK PkgConfig::xxhash)
 fl_floor(base LINK PkgConfig::xxhash)
-set(library_base "/(describe|faults|number|pack_format|search|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
+set(library_base "/(describe|faults|number|pack_format|search|shell_word|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
 if(TARGET fl_base AND TARGET PkgConfig::cjson AND TARGET PkgConfig::libmd)
     target_link_libraries(fl_base PUBLIC PkgConfig::cjson PkgConfig::libmd)
 elseif(TARGET fl_base)

@@ -109,9 +109,9 @@ FAULT(NO_LEADER, "no_leader", BEHIND, FL__SERVE,
 FAULT(BELOW_FLOOR, "below_floor", BEHIND, FL__SERVE,
       fl__level_is_cluster_below_floor(node),
       "its cluster is below level 18, which this version needs", "if the leader runs 0.11.0, run fairlead upgrade finish; a leader of this version raises the level by itself")
-FAULT(ON_TRIAL, "on_trial", LOADING, FL__SERVE | FL__TAKE_REQUESTS,
-      node->release.mode == FL__RELEASE_ON_TRIAL || node->release.mode == FL__RELEASE_UNADMITTED,
-      "its build is on trial, or is not admitted yet", "wait; it replays its log, and then needs a leader")
+FAULT(BUILD_UNDECIDED, "build_undecided", LOADING, FL__SERVE | FL__TAKE_REQUESTS,
+      node->release.mode == FL__RELEASE_UNDECIDED,
+      "the cluster has not chosen its first build yet", "start a majority of the voters with one build")
 FAULT(LAGGING, "lagging", BEHIND, FL__SERVE | FL__LEAD,
       node->health.receiving.is_late,
       "it gets committed entries too late", "check its disk, and its link to the leader")

@@ -262,7 +262,7 @@ static void describe_damage(const struct fl_node *node, const struct fl__fault_r
         snprintf(out, size, "entry %llu cannot be applied: %s",
                  (unsigned long long)(halt ? halt : node->applier.applied + 1), node->applier.stuck);
     else if (fault == fl__fault_row(FL__NODE_FAULT_STANDING_BY))
-        snprintf(out, size, "it stands by: %s", node->machine_report.verdict_detail);
+        snprintf(out, size, "it stands by: %s", node->machine_report.standby_cause);
     else if (fault == fl__fault_row(FL__NODE_FAULT_REFUSED))
         snprintf(out, size, "%s: %s%s", fault->cause, node->transport.refusal, node->transport.remedy);
     else if (fault == fl__fault_row(FL__NODE_FAULT_QUARANTINED))

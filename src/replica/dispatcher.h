@@ -64,6 +64,7 @@ struct fl__batch_task {
     bool is_unreadable;
     bool has_timers;
     fl_index last_void; /* See fl__batch_last_void(). */
+    fl_index cut_until; /* See fl__node_cut_until(). */
     struct fl__batch_summary summary;
 
     /* From the applier, under the lock. */
@@ -98,10 +99,8 @@ struct fl__dispatcher {
     struct fl__actor_driver *driver;
     struct fl_application application;
     struct fl__build build;
-    bool (*trial)(void *state, bool is_checkpoint, char *text, size_t size);
     struct fl__logger log;
     struct fl__buffer empty_state; /* What save() wrote at the start. Loading it resets the state. */
-    bool has_fingerprints;         /* That call of save() has set a fingerprint, so later calls do too. */
 
     struct fl__activity activities[FL__SAVER + 1]; /* That of the engine is not used. */
     struct fl__supervisor supervisor;
@@ -128,7 +127,7 @@ struct fl__dispatcher {
     /* Under the lock. */
     fl_id self; /* 0: not known yet. */
     struct fl_replica_status status;
-    char standby_text[640]; /* See fl_replica_describe_standby(). */
+    char standby_text[FL__STANDBY_TEXT_SIZE]; /* See fl_replica_describe_standby(). */
     struct fl__outbox outbox;
     struct fl__gathering gathering;
     struct fl__applier_task *first_task, *last_task;
@@ -147,8 +146,8 @@ struct fl__dispatcher {
 FL_MUST_USE int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driver *driver,
                                     const struct fl_application *application, struct fl__logger log,
                                     uint64_t queue_size_max, struct fl_error_report *report);
-/* Takes the options for releases, and passes them on to the node's. */
-void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl_replica_options *options,
+/* Copies the build, and passes it on to the node's options. */
+void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl__build *build,
                               struct fl_node_options *node);
 /* After fl__dispatcher_close(), once the applier and the saver have no work. On the engine's thread. */
 void fl__dispatcher_release(struct fl__dispatcher *dispatcher);

@@ -1,4 +1,5 @@
 /* open.c - fl_replica_open() and fl_replica_free(): turn a replica's options into those of its node. */
+#include "replica/build.h"
 #include "replica/threads.h"
 
 #include "io/program_id.h"
@@ -67,9 +68,13 @@ static int set_options(struct fl_replica *replica)
     replica->member_options.list = options->members;
     if (!fl__replica_crash_file_init(&replica->crashes, node))
         return FL_ENOMEM;
-    fl__dispatcher_set_build(&replica->dispatcher, options, node);
+    struct fl__build build;
+    const int result = fl__build_find(options, &replica->dispatcher.application, &build, &replica->report);
+    if (result != FL_OK)
+        return result;
+    fl__dispatcher_set_build(&replica->dispatcher, &build, node);
+    replica->dispatcher.timer.holds_timer = options->holds_timer;
     node->program_id += fl__program_libraries_id(); /* The callbacks, or what they call, may be in one. */
-    fl__load_check_name_program(&replica->dispatcher, node->program_id);
     if (options->tune)
         options->tune(options->context, node, &replica->member_options);
     if (node->is_witness)

@@ -73,6 +73,8 @@ static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *
                        "the entry runs a timer, and this version of the program has no timer()");
         return;
     }
+    if (!fl__sessions_allow_version(sessions, application, sessions->lowest_version))
+        return;
     if (sessions->unrecorded_timer.index != 0)
         return; /* L2 in deadline_check.h. The leader appends the record, and then another timer's entry. */
     const uint64_t deadline_us = ask_deadline(dispatcher);
@@ -166,6 +168,9 @@ void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_batch *b
 
 static bool is_held(struct fl__dispatcher *dispatcher, uint64_t deadline_us)
 {
+    /* After a switch to a lower version, this member would stop at its own entry until it has registered. */
+    if (dispatcher->sessions.lowest_version > dispatcher->application.version)
+        return true;
     if (!dispatcher->timer.holds_timer || deadline_us == FL__NO_TIMER)
         return false;
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NEXT_TIMER);
@@ -206,14 +211,13 @@ void fl__timer_answer(struct fl__dispatcher *dispatcher, int outcome)
         outcome == FL_EUNKNOWN && dispatcher->node ? dispatcher->node->status.last : 0;
 }
 
-/* For T5: whether this member or a connected one is known to run the build. Only a member with the option
- * `build` reports the same value that it writes into a timer's entry. */
+/* For T5: whether this member or a connected one is known to run the build. */
 static bool is_running(const struct fl__dispatcher *dispatcher, uint64_t build)
 {
     const struct fl__transport *transport = &dispatcher->node->transport;
     if (build == 0)
         return true; /* An entry from below level 17 names no build, so any build may have written it. */
-    if (build == dispatcher->timer.build)
+    if (build == dispatcher->build.id)
         return true;
     for (uint32_t k = 0; k < transport->slot_count; k++) {
         const struct fl__slot *slot = &transport->slots[k];
@@ -246,7 +250,7 @@ static struct fl__pack_head make_timer_entry(const struct fl__dispatcher *dispat
     return (struct fl__pack_head){.kind = FL__PACK_TIMER,
                                   .has_deadline = true,
                                   .deadline_us = due->deadline_us,
-                                  .build = dispatcher->timer.build,
+                                  .build = dispatcher->build.id,
                                   .floor = due->index};
 }
 
@@ -255,7 +259,7 @@ static struct fl__pack_head make_record(const struct fl__dispatcher *dispatcher,
     return (struct fl__pack_head){.kind = FL__PACK_DEADLINE,
                                   .has_deadline = true,
                                   .deadline_us = fired.deadline_us,
-                                  .build = dispatcher->timer.build,
+                                  .build = dispatcher->build.id,
                                   .floor = fired.index};
 }
 
@@ -323,7 +327,7 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
     if (due_us == FL__NO_TIMER || !may_propose)
         return UINT64_MAX;
     if (due->is_held)
-        return UINT64_MAX; /* The binding's command changes the state, which causes the next turn. */
+        return UINT64_MAX; /* The awaited entry changes the state, which causes the next turn. */
     const fl_time_us wait_us = find_wait_us(node, due_us);
     if (wait_us > 0)
         return wait_us < WAIT_US_MAX ? wait_us : WAIT_US_MAX;
@@ -335,9 +339,6 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
 void fl__timer_check(const struct fl__dispatcher *dispatcher)
 {
     const struct fl__replica_timer *timer = &dispatcher->timer;
-    if (dispatcher->node->options.build) /* The simulator also runs programs that name no build. */
-        fl_assert(timer->build !=
-                  0); /* T5: an entry with the build 0 would suspend timers under any build. */
     if (timer->due.deadline_us != FL__DEADLINE_UNKNOWN)
         fl_assert(timer->due.time_us >= timer->due.deadline_us); /* T3: a pause only delays the entry. */
     if (!dispatcher->application.timer)

@@ -41,7 +41,6 @@ struct fl__timer_due {
 };
 
 struct fl__replica_timer {
-    uint64_t build; /* For T5 and T7: the option `build`, or else the executable. It is not 0. */
     bool (*holds_timer)(void *state); /* The option; may be NULL. */
 
     /* The engine's. */

@@ -568,7 +568,6 @@ static const struct {
     {.of_cluster = fl__rules_members_two_voters},
     {.of_node = fl__rules_builds_starting},
     {.of_node = fl__rules_builds_standby},
-    {.of_node = fl__rules_builds_replay},
     {.of_cluster = fl__rules_builds_differ},
     {.of_node = fl__rules_faults},
     {.of_cluster = fl__rules_disk_full},

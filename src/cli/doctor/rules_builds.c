@@ -29,7 +29,7 @@ void fl__rules_builds_starting(const struct fl__exam *exam, const struct fl__vie
     if (status.state != FL__BUILD_STATE_STARTING)
         return;
     fl__finding_add(out, FL__WARNING, FL__CODE_BEHIND, "%s is starting: %s", view->name, status.reason);
-    fl__finding_say(out, "fault", "%s", fl__fault_row(FL__NODE_FAULT_ON_TRIAL)->word);
+    fl__finding_say(out, "fault", "%s", fl__fault_row(FL__NODE_FAULT_BUILD_UNDECIDED)->word);
     fl__finding_say(out, "do", "%s", status.next_step);
 }
 
@@ -66,52 +66,6 @@ void fl__rules_builds_standby(const struct fl__exam *exam, const struct fl__view
 }
 
 /* ------------------------------------------------------------------------------------- members that serve */
-
-static void add_changed_build(const struct fl__view *view, struct fl__findings *out)
-{
-    fl__finding_add(out, FL__WARNING, FL__CODE_VERDICT,
-                    "%s runs a changed build, because its trial only reports", view->name);
-    fl__finding_say(out, "now", "%s", view->verdict_detail);
-    fl__finding_say(out, "do", "check the data: the build has run acknowledged writes again");
-    fl__finding_say(out, "",
-                    "to make a changed build stand by, remove the option `trial_only_reports` in C, "
-                    "or `stops_if_results_differ=False` in Python");
-}
-
-static void add_unproven_build(const struct fl__view *view, struct fl__findings *out)
-{
-    fl__finding_add(out, FL__WARNING, FL__CODE_VERDICT, "%s serves with a build that no trial has confirmed",
-                    view->name);
-    fl__finding_say(out, "now", "%s", view->verdict_detail);
-    fl__finding_say(
-        out, "do", "if its writes have changed, check the data: the build has run acknowledged writes again");
-}
-
-static void add_nondeterminism(const struct fl__view *view, struct fl__findings *out)
-{
-    fl__finding_add(out, FL__WARNING, FL__CODE_VERDICT,
-                    "%s has replayed its log to another state, with the same build", view->name);
-    fl__finding_say(out, "now", "%s", view->verdict_detail);
-    fl__finding_say(out, "cause", "a write is not deterministic");
-    fl__finding_say(out, "do",
-                    "let no write depend on the order of a set, a clock, the environment or a file. "
-                    "Give the fix a new release name");
-}
-
-void fl__rules_builds_replay(const struct fl__exam *exam, const struct fl__view *view,
-                             struct fl__findings *out)
-{
-    if (!serves(&exam->survey, view))
-        return;
-    if (view->verdict_detail[0] == '\0')
-        return; /* A member without a history has the verdict "none" too, but had nothing to confirm. */
-    if (strcmp(view->verdict, "changed") == 0)
-        add_changed_build(view, out);
-    else if (strcmp(view->verdict, "none") == 0)
-        add_unproven_build(view, out);
-    else if (strcmp(view->verdict, "differs") == 0)
-        add_nondeterminism(view, out);
-}
 
 /* A switch needs a majority of the voters with one build. If each machine gives the same program a build of
  * its own, the cluster serves today, but its next release finds no such majority. */

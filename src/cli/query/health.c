@@ -309,7 +309,7 @@ static const struct {
 } conditions[] = {
     [CATCHING_UP] = {"catching up", NULL, true,
                      FL__FAULT(LOADING) | FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP) | FL__FAULT(REMOVED)},
-    [STARTING] = {"starting", NULL, true, FL__FAULT(ON_TRIAL)},
+    [STARTING] = {"starting", NULL, true, FL__FAULT(BUILD_UNDECIDED)},
     [BELOW_FLOOR] = {"waiting for the upgrade", NULL, true, FL__FAULT(BELOW_FLOOR)},
     [LAGGING] = {"lagging", NULL, true,
                  FL__FAULT(LAGGING) | FL__FAULT(APPLIES_LATE) | FL__FAULT(READS_WAIT) |
@@ -341,7 +341,7 @@ static enum condition own_condition(const struct fl__view *view)
     /* A trial loads states, and may begin before the member knows a leader. So these faults are normal. */
     const uint64_t of_any_start = FL__FAULT(LOADING) | FL__FAULT(NO_LEADER);
     if (fl__faults_first(fl__view_faults(view) & ~of_any_start, actions) ==
-        fl__fault_row(FL__NODE_FAULT_ON_TRIAL))
+        fl__fault_row(FL__NODE_FAULT_BUILD_UNDECIDED))
         return STARTING;
     for (enum condition k = 0; first != NULL && k < WORKING; k++)
         if (conditions[k].faults & fl__faults_parse(first->word))

@@ -86,8 +86,7 @@ static void add_machine(cJSON *json, const struct fl__view *view)
     cJSON_AddBoolToObject(json, "timers_suspended", view->is_timer_skipped || view->is_deadline_invalid);
     fl__json_add_integer(json, "overruled", view->overruled);
     fl__json_add_text(json, "build", view->build);
-    fl__json_add_text(json, "verdict", view->verdict);
-    fl__json_add_text(json, "verdict_detail", view->verdict_detail);
+    fl__json_add_text(json, "standby_cause", view->standby_cause);
     fl__json_add_text(json, "awaits", view->awaits);
     fl__json_add_integer(json, "cut_at", view->cut_at);
     fl__json_add_integer(json, "checkpoint", view->checkpoint);

@@ -6,7 +6,7 @@
  * in it. So the member reports the difference, and asks for a comparison of states, which writes no file
  * (early_markers.h).
  *
- * A member is *strict* if its application has stops_if_results_differ. A strict member is *in doubt* until
+ * A member is *strict* unless its application has results_may_vary. A strict member is *in doubt* until
  * the decision: it serves nothing, and keeps no snapshot. The first of these cases that applies decides:
  *
  *   1. A majority has another state. The quarantine replaces this member's state (quarantine.h).

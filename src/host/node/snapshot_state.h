@@ -43,7 +43,7 @@ struct fl__early {
 /* The decision about results that differ from the log's digests: see integrity/result_mismatch.h. */
 struct fl__result_mismatch {
     struct fl__difference difference; /* The one that is being decided, or was decided last. */
-    bool is_strict;                   /* The application has stops_if_results_differ. */
+    bool is_strict;                   /* The application lacks results_may_vary. */
     bool is_harmless; /* The results have differed between equal states, so later differences only count. */
     fl_time_us waits_since; /* The time-out for the reports of other members counts from here. */
     fl_index withheld; /* At this marker, the last one, a member in doubt only compared its state; 0: none. */

@@ -100,10 +100,22 @@ const struct fl__release_report *fl__reports_find_other_standby(const struct fl_
 {
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *report = fl__reports_of(node, k);
-        if (report && report->mode == FL__RELEASE_STANDS_BY && report->build != node->release.tasks->build.id)
+        if (report && report->mode == FL__RELEASE_STANDS_BY && report->build != node->release.build)
             return report;
     }
     return NULL;
+}
+
+bool fl__reports_have_different_builds(const struct fl_node *node)
+{
+    const struct fl__release_report *first = NULL;
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const struct fl__release_report *report = find_latest_report(node, k);
+        if (report && first && report->own_build != first->own_build)
+            return true;
+        first = first ? first : report;
+    }
+    return false;
 }
 
 void fl__reports_check(const struct fl_node *node)
@@ -112,13 +124,11 @@ void fl__reports_check(const struct fl_node *node)
     const bool has_state = (own->flags & FL__REPORT_HAS_STATE) != 0;
     const bool cannot_load = (own->flags & FL__REPORT_CANNOT_LOAD) != 0;
     /* P1 */
-    if ((own->flags & FL__REPORT_RUNS) || own->stamped != 0)
+    if (own->flags & FL__REPORT_RUNS)
         fl_assert(own->mode == FL__RELEASE_RUNS);
     /* P2 */
-    if (has_state)
+    if (has_state || cannot_load)
         fl_assert(own->mode == FL__RELEASE_STANDS_BY);
-    if (cannot_load)
-        fl_assert(own->mode == FL__RELEASE_STANDS_BY || own->mode == FL__RELEASE_ON_TRIAL);
     fl_assert(!(has_state && cannot_load));
     /* P3 */
     if (own->covered != 0)

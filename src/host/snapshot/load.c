@@ -154,14 +154,12 @@ static void drop_void(struct fl_node *node)
     candidates[1].index = 0;
 }
 
-/* A trial begins with the older snapshot or the empty state, and a standby with its checkpoint. */
+/* A replica begins with its checkpoint, if that is its newest state. */
 static bool takes_choice_of_release(const struct fl_node *node)
 {
     const fl_index chosen = node->release.choice.index, newest = node->loading->candidates[0].index;
-    if (node->release.next_load != FL__LOAD_CHOICE || chosen == newest)
+    if (node->release.next_load != FL__LOAD_CHOICE || chosen <= newest)
         return false;
-    if (chosen < newest && node->release.mode != FL__RELEASE_ON_TRIAL)
-        return false; /* Only a trial wants to replay history. */
     if (chosen < last_gone(node))
         return false; /* The log no longer has the entries after that file. */
     return !fl__node_is_void_at(node, chosen);
@@ -530,11 +528,6 @@ static void finish(struct fl_node *node)
     fl__machine_state_loaded(&node->machine_state);
     if (head->index >= node->release.refused)
         node->release.refused = 0;
-    if (head->index == node->snapshots.quarantine.received) {
-        /* The state now comes from another member. A replay of this node's earlier files need not lead to
-         * it. */
-        node->release.since = head->index;
-    }
     node->snapshots.events->on_loaded(node, head->index);
     close_file(node);
 }

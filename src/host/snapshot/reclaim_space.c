@@ -47,8 +47,7 @@ struct fl__disk_reclaim {
 /* ------------------------------------------------------------------------------ step 1: using the reserve */
 
 /* Whether the snapshot may be a promoted checkpoint that load() has refused in an earlier process. A refusal
- * is not stored, and a trial replays from the older snapshot, so the state gets past this file without a
- * load. */
+ * is not stored, and a replay from the older snapshot gets past this file. */
 static bool may_be_refused(const struct fl_node *node, fl_index newest)
 {
     if (node->snapshots.is_on_disk || node->options.is_witness)
@@ -191,8 +190,8 @@ static bool may_reclaim(const struct fl_node *node, bool is_save_withheld)
     /* A node without a usable state, or one that has stopped at an entry, may need its older snapshot. */
     if (!fl__node_is_sure(node) || node->fatal.halt.index != 0)
         return false;
-    /* A build that may not save still uses the reserve: for a fetched snapshot, or for its admission. */
-    if (node->release.mode == FL__RELEASE_STANDS_BY || node->release.mode == FL__RELEASE_UNADMITTED)
+    /* A build that may not save still uses the reserve: for a fetched snapshot, or for a new record. */
+    if (node->release.mode != FL__RELEASE_RUNS)
         return true;
     if (node->options.is_witness)
         return true; /* Its next snapshot is a fetched one too. */

@@ -477,12 +477,6 @@ static bool has_fingerprints(const struct fl__replica_state *state)
     return state->build && state->history->releases.has_fingerprints;
 }
 
-static uint64_t find_fingerprint(const struct fl__replica_state *state)
-{
-    const uint64_t layout = state->build->layout;
-    return fl__mix64(fl__mix64(hash_state(state) + state->position) + (layout << 32) + state->prices) | 1;
-}
-
 static bool save(void *context, struct fl_output *out)
 {
     struct fl__replica_state *state = context;
@@ -506,8 +500,6 @@ static bool save(void *context, struct fl_output *out)
         (void)fl_output_write(out, FL__PRICES_TAG, sizeof FL__PRICES_TAG);
         write_prices(state, out);
     }
-    if (has_fingerprints(state))
-        fl_output_set_fingerprint(out, find_fingerprint(state));
     (void)fl_output_write(out, inner.bytes.data, inner.bytes.size);
     if (state->has_residue)
         (void)fl_output_write(out, "old", 3);

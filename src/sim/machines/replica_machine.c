@@ -14,6 +14,7 @@
 #include "host/node/host.h"
 #include "host/replication/batch.h"
 #include "io/fiber.h"
+#include "replica/build.h"
 #include "replica/transfer.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -618,11 +619,11 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
 static void fill_options(void *state, struct fl_node_options *options)
 {
     struct process *process = state;
+    const struct fl__build usual = fl__build_make(&(struct fl_replica_options){0}, EXECUTABLE);
     if (process->state.build)
         fl__releases_fill_options(&process->state, &process->dispatcher, options);
     else
-        fl__dispatcher_set_build(&process->dispatcher, &(struct fl_replica_options){0}, options);
-    fl__load_check_name_program(&process->dispatcher, EXECUTABLE);
+        fl__dispatcher_set_build(&process->dispatcher, &usual, options);
 }
 
 static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, void *state)

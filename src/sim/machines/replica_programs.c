@@ -35,7 +35,7 @@ void fl__replica_programs_draw(struct fl__replica_programs *programs, struct fl_
     const bool may_be_flawed = !is_lasting && !life->fatal_entries && !life->disaster.is_drawn;
     programs->is_strict = fl__chance_is(chance, 600);
     programs->summarizes = wrapper->apply_pack && fl__chance_is(chance, 500);
-    wrapper->stops_if_results_differ = programs->is_strict;
+    wrapper->results_may_vary = !programs->is_strict;
     if (life->plan.has_releases) /* Their builds take the place of versions and flaws. */
         return;
     programs->has_versions = fl__chance_is(chance, 500);

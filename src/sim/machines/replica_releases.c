@@ -5,6 +5,7 @@
 #include "host/node/host.h"
 #include "host/release/stop.h"
 #include "host/replication/crashes.h"
+#include "replica/build.h"
 #include "sim/common/history.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -168,7 +169,8 @@ void fl__releases_fill_options(const struct fl__replica_state *state, struct fl_
     host_of(state)->dispatcher = dispatcher;
     options->crash_record = &host_of(state)->record;
     options->program_id = (uint8_t)build->source[0];
-    fl__dispatcher_set_build(dispatcher, &named, options);
+    const struct fl__build made = fl__build_make(&named, 0);
+    fl__dispatcher_set_build(dispatcher, &made, options);
     (void)snprintf(build->label, sizeof build->label, "%08" PRIx32, (uint32_t)dispatcher->build.id);
 }
 
@@ -184,7 +186,7 @@ static bool has_other_price(const struct fl__replica_state *state, uint32_t logi
     const fl_index other =
         fl__max(fl__prices_find_other(state, path, logic), fl__prices_find_other(state, CHECKPOINT, logic));
     const fl_index oldest =
-        fl__max(fl__wal_compacted(node->wal), fl__max(node->release.since, node->release.record.base));
+        fl__max(fl__wal_compacted(node->wal), fl__max(node->release.record.base, node->release.record.base));
     return kept[0].index >= oldest &&
            other > fl__max(kept[kept[1].index >= oldest].index, node->release.record.opened);
 }
@@ -194,7 +196,7 @@ static void find_evidence(const struct fl__replica_state *state)
     const struct fl_node *node = state->member->node;
     struct fl__deployment *host = host_of(state);
     size_t size;
-    host->was_judged = fl__release_record_find(&node->release.record, host->dispatcher->build.id) != NULL;
+    host->was_judged = fl__release_record_has(&node->release.record, host->dispatcher->build.id);
     host->opened = node->release.record.opened;
     host->evidence_since = host->opened;
     host->has_evidence = host->has_writes = false;
@@ -268,7 +270,7 @@ static void check_compatible(const struct fl__replica_state *state, const char *
     const struct fl__deployment *host = host_of(state);
     const bool has_faults =
         !history->life->plan.is_calm || history->failure_chance != 0 || history->load_failure_chance != 0;
-    const bool can_be_tried = host->has_writes && host->dispatcher->build.has_checksum && !has_faults;
+    const bool can_be_tried = host->has_writes && host->dispatcher->application.is_canonical && !has_faults;
     if (state->build != &history->releases.builds[0])
         fl__count_rule(history->life->result, FL__RULE_VERDICT);
     if (strcmp(verdict, "changed") == 0)
@@ -290,7 +292,7 @@ void fl__releases_check(struct fl__replica_state *state)
     struct fl__deployment *host = host_of(state);
     struct fl__sim_build *build = state->build;
     const struct fl__release_state *release = &state->member->node->release;
-    const char *verdict = state->member->node->machine_report.verdict;
+    const char *verdict = "";
     const bool is_changed = strcmp(verdict, "changed") == 0;
     const bool is_current = release->record.opened == releases->opened;
     forget_void_writes(state);
@@ -314,7 +316,7 @@ void fl__releases_check(struct fl__replica_state *state)
                  release->mode == FL__RELEASE_RUNS ? FL__MARK_BUILD_SWITCHED : FL__MARK_BUILD_STOOD_BY);
     /* A name protects only once the member's own files have a name to compare it with. */
     const bool knows_name = releases->is_named && release->record.count > 0;
-    state->is_blind = release->mode == FL__RELEASE_UNADMITTED && !host->has_evidence && !knows_name;
+    state->is_blind = release->mode == FL__RELEASE_UNDECIDED && !host->has_evidence && !knows_name;
     state->program.was_wrong |= state->is_blind && !build->is_compatible;
     /* Local reads may have seen that replay, so it keeps a cut from being automatic. */
     releases->may_need_operator |= state->is_blind && build->logic != releases->serving->logic &&
