@@ -75,9 +75,7 @@ class InitialValues:
         self._loaded_values = self._state.save_parts(replaceable) if replaceable else b""
         self._state.note_initial(replaceable)
         self._kept = kept
-        self._began_empty = replaceable == self._state.initial_names
         self._has_write = False
-        self._has_command = False
         self.written_level = NO_LEVEL  # A write at another level must call note_write().
         self.is_timer_waiting = False
 
@@ -152,16 +150,10 @@ class InitialValues:
             self._record()
             self.on_change()
 
-    @property
-    def has_only_command(self) -> bool:
-        """The library counts the command as a write. But it has tried none of the logic that made the loaded state."""
-        return self._has_command and not self._has_write and not self._began_empty
-
     # The command
 
     def apply(self, snapshot: bytes, stored_names: list[str], is_of_original: bool) -> None:
         """Raises MustStop."""
-        self._has_command = True
         names = self._state.own_names(stored_names) & self.unlogged
         if not is_of_original:
             names -= self._old  # I4

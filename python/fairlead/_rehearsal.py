@@ -32,9 +32,7 @@ class Doubt(NamedTuple):
 
 class Report(NamedTuple):
     doubt: Doubt | None = None
-    prefers_objects: bool = False  # Equal states are more likely to have equal objects than equal bytes.
     has_unstable_checksum: bool = False  # Equal objects have had different checksums.
-    loads_other_state: bool = False  # After the load, both the objects and their stored bytes differ.
 
 
 class _HasResources(Exception):
@@ -215,13 +213,8 @@ class _Rehearsal:
         live = try_sample(lambda: self._object_view(state.instance))
         loaded = try_sample(lambda: self._object_view(self._scratch))
         if not (live and loaded and live.equals(loaded)):
-            # The objects have what the bytes may lack. So a build that repairs the functions can pass its trial, and
-            # its replay then brings the lost data back.
-            doubt = self._doubt_about(live, loaded)
-            return Report(doubt, prefers_objects=doubt is not None, loads_other_state=not self._has_equal_bytes)
-        # A save function may list a set in the order of this process, which one rehearsal need not reveal.
-        may_vary = state.is_opaque or live.fingerprint.has_sets or not self._has_equal_bytes
-        return Report(prefers_objects=may_vary, has_unstable_checksum=self._again.checksum != self._saved.checksum)
+            return Report(self._doubt_about(live, loaded))
+        return Report(has_unstable_checksum=self._again.checksum != self._saved.checksum)
 
 
 def rehearse(state: State, saved: _codec.Encoded) -> Report:

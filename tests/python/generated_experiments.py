@@ -8,9 +8,9 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-from generated_logic import CHANGES, INITIAL_CHANGES, build_with
+from generated_logic import INITIAL_CHANGES, build_with
 from generated_member import Member
-from generated_oracle import READ, TIMER, Oracle, Step, random_calls
+from generated_oracle import READ, Oracle, Step, random_calls
 from generated_programs import Shape, class_of, random_shape
 
 CALL_COUNT = 30  # In the head, and again in the tail.
@@ -25,18 +25,11 @@ class Outcome(enum.Enum):
     CANNOT_ENCODE = "refused by the encoder"
     REFUSED_RIGHTLY = "refused, and would load wrongly"
     REFUSED_NEEDLESSLY = "refused, but would load rightly"
-    NO_CHECKPOINT = "no checkpoint"
-    NOT_VISIBLE = "the log does not show the change"
-    PASSES = "passes"
-    PASSES_WRONGLY = "passes wrongly"
-    SWITCHES = "switches"
-    NO_VERDICT = "no verdict"
 
 
 class Result(NamedTuple):
     seed: int
     shape: Shape
-    change: str  # A key of CHANGES.
     initial_change: str  # A key of INITIAL_CHANGES.
     outcomes: dict[str, Outcome]  # By the name of the experiment.
 
@@ -52,7 +45,7 @@ class Program:
         rng = random.Random(seed)
         self.shape = random_shape(rng)
         self.cls = class_of(self.shape)
-        self.change = rng.choice(self.shape.possible_changes)
+        rng.choice(self.shape.possible_changes)
         self.initial_change = rng.choice(list(INITIAL_CHANGES))
         middle, end = 1 + CALL_COUNT, 1 + 2 * CALL_COUNT
         oracle = Oracle(self.cls)
@@ -85,30 +78,6 @@ class Program:
         is_loader_right = self._answers_rightly(loader)
         return judge(is_saver_right and is_loader_right, saver.messages + loader.messages)
 
-    def _is_change_visible(self):
-        """Whether the new build, on a plain instance, makes something else of the old build's log."""
-        kept = Oracle(self.cls)
-        kept.follow(self.head)
-        with build_with(CHANGES[self.change]):
-            replayed = Oracle(self.cls)
-            for step in self.head:
-                answer = replayed.answer(step)
-                if step.method == TIMER and answer != step.deadline:
-                    return True
-            return replayed.follow(self.tail) != kept.follow(self.tail)
-
-    def changed_logic(self, log, checkpoint):
-        """A new build has one change of logic. If the log shows the change, the build must not pass its trial."""
-        if not self._is_change_visible():
-            return Outcome.NOT_VISIBLE
-        with build_with(CHANGES[self.change]):
-            verdict = Outcome(Member(self.cls).try_build(log, checkpoint))
-        return Outcome.PASSES_WRONGLY if verdict is Outcome.PASSES else verdict
-
-    def harmless_edit(self, log, checkpoint):
-        """A new build behaves as the old one does, so it should pass its trial."""
-        return Outcome(Member(self.cls).try_build(log, checkpoint))
-
     def restart(self, log, directory):
         """The member restarts with other initial values, and replays its log. It must keep the old values."""
         with build_with(INITIAL_CHANGES[self.initial_change]):
@@ -127,12 +96,6 @@ def run_seed(seed):
         directory = Path(name)
         old = Member(program.cls, directory)
         old.follow(program.head)
-        checkpoint = old.checkpoint()
-        if checkpoint is None:
-            outcomes["change"] = outcomes["edit"] = Outcome.NO_CHECKPOINT
-        else:
-            outcomes["change"] = program.changed_logic(old.log, checkpoint)
-            outcomes["edit"] = program.harmless_edit(old.log, checkpoint)
         outcomes["restart"] = program.restart(old.log, directory)
         outcomes["join"] = program.join(old.log)
-    return Result(seed, program.shape, program.change, program.initial_change, outcomes)
+    return Result(seed, program.shape, program.initial_change, outcomes)

@@ -10,7 +10,7 @@ from generated_experiments import Outcome, run_seed
 
 def describe(result):
     outcomes = "; ".join(f"{experiment}: {outcome.value}" for experiment, outcome in result.outcomes.items())
-    return f"seed {result.seed}: {result.shape}, changes {result.change!r} and {result.initial_change!r}: {outcomes}"
+    return f"seed {result.seed}: {result.shape}, changes {result.initial_change!r}: {outcomes}"
 
 
 def table_of(results):

@@ -63,11 +63,6 @@ class Machine(_machine.Machine):
     def save(self):
         return super().save(self.level)
 
-    def has_fingerprint(self, expected):
-        """Saves as a trial does."""
-        assert super().save(self.level, _machine.Purpose.TRIAL, expected) is not None
-        return self.fingerprint == expected != 0
-
     def write(self, name, *args, seed=1):
         [result] = self.apply([(_codec.encode_call(name, 1, args, {}, self.classes), seed)],
                               (0, 1_700_000_000_000_001, 7, 1, 0, 0, self.level))

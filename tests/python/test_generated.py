@@ -1,4 +1,4 @@
-"""Generated programs keep their state through snapshots, trials, restarts and new members.
+"""Generated programs keep their state through snapshots, restarts and new members.
 
 Each seed gives one ordinary program and its calls. A plain instance of that program is the oracle.
 
@@ -23,7 +23,7 @@ for library in ("attr", "cachetools", "sortedcontainers"):
 from generated_containers import CONTAINERS  # noqa: E402
 from generated_experiments import Outcome, run_seed  # noqa: E402
 from generated_items import ITEMS  # noqa: E402
-from generated_logic import CHANGES, INITIAL_CHANGES  # noqa: E402
+from generated_logic import INITIAL_CHANGES  # noqa: E402
 from generated_programs import SAVINGS  # noqa: E402
 from generated_table import describe, table_of  # noqa: E402
 
@@ -31,10 +31,7 @@ IS_LONG = os.environ.get("FL_TEST_LONG") == "1"
 SEED_COUNT = 5000 if IS_LONG else 150
 # Release 0.10.0 has loaded these programs wrongly, or not at all. A short range of seeds has no such program.
 RARE_SEEDS = [3044, 3403, 3423, 3508, 3851, 3931]
-SWITCH_SHARE_MAX = 0.1
 RIGHT = (Outcome.RIGHT, Outcome.RIGHT_WITH_MESSAGE)
-# A build without a verdict stands by, as a changed build does.
-SWITCHES = (Outcome.SWITCHES, Outcome.NO_VERDICT)
 
 
 @pytest.fixture(scope="module")
@@ -75,15 +72,6 @@ def test_no_program_is_newly_refused_that_would_load_rightly(results):
                  if not result.shape.may_hash_within_cycle])
 
 
-def test_no_visible_change_passes_its_trial(results):
-    assert_none(having(results, "change", Outcome.PASSES_WRONGLY))
-
-
-def test_few_harmless_edits_cause_a_switch(results):
-    tried = having(correct(results), "edit", Outcome.PASSES, *SWITCHES)
-    assert len(having(tried, "edit", *SWITCHES)) < SWITCH_SHARE_MAX * len(tried)
-
-
 def test_a_restarted_member_keeps_its_initial_values(results):
     assert_state_is_kept(results, "restart")
 
@@ -107,13 +95,5 @@ def test_the_oracle_has_noticed_lossy_programs(results):
     assert len(noticed) > 0.5 * len(lossy)
 
 
-def test_each_kind_of_change_was_visible_and_tried(results):
-    tried = having(results, "change", Outcome.PASSES_WRONGLY, *SWITCHES)
-    assert len(tried) > 0.6 * len(results)
-    assert {result.change for result in tried} == set(CHANGES)
+def test_each_change_of_the_initial_values_was_tried(results):
     assert {result.initial_change for result in results} == set(INITIAL_CHANGES)
-
-
-def test_most_harmless_edits_were_tried(results):
-    tried = having(correct(results), "edit", Outcome.PASSES, *SWITCHES)
-    assert len(tried) > 0.8 * len(correct(results))

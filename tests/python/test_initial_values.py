@@ -169,7 +169,7 @@ def test_a_member_that_joins_an_old_cluster_replays_again_with_the_logged_values
     early_command = new.command()
     new.apply(order(17))
     assert not new.values.can_send and not new.file.exists()
-    assert new.machine.save(17) is None and new.machine.fingerprint == 0
+    assert new.machine.save(17) is None
     rest = [early_command, old.command(), order()]
     for process in (old, new):
         assert process.apply(*rest).attributes() == {"fee": 50, "orders": [60, 60]}
@@ -401,22 +401,6 @@ def test_the_warning_about_the_file_names_the_attributes(start, cls, tmp_path):
     machine = Machine(cls, logging.getLogger("fairlead"), kwargs={"fee": 5})
     [warning] = machine.initial_values.open_file(tmp_path / "old", 1 << 20)
     assert warning.startswith("keeps the state's values of fee, although")
-
-
-def test_the_command_alone_is_no_proof_for_a_new_build(start):
-    old = old_member(start)
-    base, command = old.machine.save(17), old.command()
-    for entries, is_proof in (([command], False), ([command, order()], True)):
-        checkpoint = old.load(base).apply(*entries).machine.save(18)
-        expected = old.machine.fingerprint
-        machine = start("old", fee=5).load(base).apply(*entries).machine
-        machine.save(18, Purpose.TRIAL, expected)
-        assert (machine.fingerprint == expected) == is_proof
-        if not is_proof:
-            machine.trial(False)
-            assert machine.load(checkpoint)
-            machine.save(18, Purpose.TRIAL, 0)
-            assert machine.fingerprint == 0 and not machine.trial(True)[0]
 
 
 def test_the_socket_refuses_the_command(start):

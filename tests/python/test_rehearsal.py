@@ -11,7 +11,6 @@ import pytest
 
 import fairlead
 from support import Machine
-from test_proofs import Bag, Stack
 
 sortedcontainers = pytest.importorskip("sortedcontainers")
 
@@ -29,6 +28,14 @@ class Job:
 @dataclasses.dataclass(eq=False)
 class Queue:
     jobs: object = None
+
+
+class Bag(set):
+    pass
+
+
+class Stack(list):
+    pass
 
 
 class Lru:
@@ -80,7 +87,6 @@ SORTED = "Stack(sorted(self.data, key=lambda job: job.when))"
 def test_a_save_is_refused_if_its_load_would_damage_a_cycle(caplog, listed, container, text):
     machine = after(scheduler(*listed), CYCLE.format(container))
     assert machine.save() is None and text in caplog.text
-    assert machine.fingerprint != 0
 
 
 @pytest.mark.parametrize("listed, container", [
