@@ -211,20 +211,12 @@ void fl__timer_answer(struct fl__dispatcher *dispatcher, int outcome)
         outcome == FL_EUNKNOWN && dispatcher->node ? dispatcher->node->status.last : 0;
 }
 
-/* For T5: whether this member or a connected one is known to run the build. */
-static bool is_running(const struct fl__dispatcher *dispatcher, uint64_t build)
+/* T5 */
+static bool is_suspended_by_skip(const struct fl__dispatcher *dispatcher,
+                                 const struct fl__skipped_timer *skipped)
 {
-    const struct fl__transport *transport = &dispatcher->node->transport;
-    if (build == 0)
-        return true; /* An entry from below level 17 names no build, so any build may have written it. */
-    if (build == dispatcher->build.id)
-        return true;
-    for (uint32_t k = 0; k < transport->slot_count; k++) {
-        const struct fl__slot *slot = &transport->slots[k];
-        if (slot->used && slot->is_up && slot->replica->build == build)
-            return true;
-    }
-    return false;
+    /* An entry from below level 17 names no build, so any build may have written it. */
+    return skipped->is_set && (skipped->build == 0 || skipped->build == dispatcher->build.id);
 }
 
 static void report_suspension(struct fl__dispatcher *dispatcher, bool is_skipped, bool is_invalid)
@@ -317,14 +309,12 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
     const struct fl__replica_timer *timer = &dispatcher->timer;
     struct fl_node *node = dispatcher->node;
     const uint64_t due_us = due->time_us;
-    const bool is_skipped = due->skipped.is_set && is_running(dispatcher, due->skipped.build);
+    const bool is_skipped = is_suspended_by_skip(dispatcher, &due->skipped);
     const bool may_propose = timer->is_ready && !timer->is_sent && is_responsible(node);
     report_suspension(dispatcher, is_skipped, due_us == FL__DEADLINE_INVALID);
     if (may_propose && due->unrecorded.index != 0) /* Also while timers are suspended, or none is due. */
         return maybe_propose(dispatcher, make_record(dispatcher, due->unrecorded));
-    if (is_skipped)
-        return PAUSE_US; /* T5. The engine polls, because another member's new build causes no notice. */
-    if (due_us == FL__NO_TIMER || !may_propose)
+    if (is_skipped || due_us == FL__NO_TIMER || !may_propose)
         return UINT64_MAX;
     if (due->is_held)
         return UINT64_MAX; /* The awaited entry changes the state, which causes the next turn. */

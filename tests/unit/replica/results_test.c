@@ -12,7 +12,7 @@ static void begin(int size, bool is_strict, bool is_compared)
 {
     faulty_begin(PORT, 1, size);
     for (int n = 0; n < size; n++) {
-        faulty[n].application.stops_if_results_differ = is_strict;
+        faulty[n].application.results_may_vary = !is_strict;
         faulty[n].application.is_canonical = is_compared;
         faulty[n].application.version = 2;
         faulty_start(n);
@@ -154,7 +154,7 @@ TEST(test_a_majority_with_gaps_outvotes_neither_the_state_nor_the_results_of_a_c
     plain_save = faulty[0].application.save;
     faulty[0].step = 5;
     for (int n = 0; n < 3; n++) {
-        faulty[n].application.stops_if_results_differ = faulty[n].application.is_canonical = true;
+        faulty[n].application.is_canonical = true;
         faulty[n].application.save = save_with_gaps;
         faulty_start(n);
     }
