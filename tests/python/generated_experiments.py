@@ -24,7 +24,8 @@ class Outcome(enum.Enum):
     UNLOADABLE = "saved, and cannot be loaded"
     CANNOT_ENCODE = "refused by the encoder"
     REFUSED_RIGHTLY = "refused, and would load wrongly"
-    REFUSED_NEEDLESSLY = "refused, but would load rightly"
+    DOUBTED = "refused, but would load rightly"
+    REFUSED_AFTER_DAMAGE = "refused, after a save changed it"
 
 
 class Result(NamedTuple):
@@ -45,7 +46,6 @@ class Program:
         rng = random.Random(seed)
         self.shape = random_shape(rng)
         self.cls = class_of(self.shape)
-        rng.choice(self.shape.possible_changes)
         self.initial_change = rng.choice(list(INITIAL_CHANGES))
         middle, end = 1 + CALL_COUNT, 1 + 2 * CALL_COUNT
         oracle = Oracle(self.cls)
@@ -61,7 +61,7 @@ class Program:
             return Outcome.CANNOT_ENCODE
         loader = Member(self.cls)
         loads_rightly = loader.load(unchecked) and self._answers_rightly(loader)
-        return Outcome.REFUSED_NEEDLESSLY if loads_rightly else Outcome.REFUSED_RIGHTLY
+        return Outcome.DOUBTED if loads_rightly else Outcome.REFUSED_RIGHTLY
 
     def load(self):
         """One member saves after the head, and another loads that snapshot. Both must answer as the oracle does."""
@@ -71,11 +71,16 @@ class Program:
         unchecked = saver.save_unchecked() if snapshot is None else None
         is_saver_right = is_head_right and self._answers_rightly(saver)
         if snapshot is None:
-            return self._judge_refusal(unchecked) if is_saver_right else judge(False, saver.messages)
+            return self._judge_refusal(unchecked) if is_saver_right else Outcome.REFUSED_AFTER_DAMAGE
         loader = Member(self.cls)
         if not loader.load(snapshot):
             return Outcome.UNLOADABLE
         is_loader_right = self._answers_rightly(loader)
+        # A save function that changes the state may do so only after the snapshot. No later file may keep that damage.
+        warned = [member for member in (saver, loader) if member.messages]
+        are_others_right = (is_saver_right or saver in warned) and (is_loader_right or loader in warned)
+        if warned and are_others_right and all(member.save() is None for member in warned):
+            return Outcome.REFUSED_AFTER_DAMAGE
         return judge(is_saver_right and is_loader_right, saver.messages + loader.messages)
 
     def restart(self, log, directory):
@@ -89,9 +94,11 @@ class Program:
         return self.restart(log, None)
 
 
-def run_seed(seed):
+def run_seed(seed, only_load=False):
     program = Program(seed)
     outcomes = {"load": program.load()}
+    if only_load:
+        return Result(seed, program.shape, program.initial_change, outcomes)
     with tempfile.TemporaryDirectory() as name:
         directory = Path(name)
         old = Member(program.cls, directory)

@@ -5,8 +5,6 @@ from typing import Any
 
 import attr
 
-from generated_logic import running
-
 
 @dataclasses.dataclass(eq=False)
 class Data:
@@ -34,7 +32,7 @@ class WithPostInit(Data):
     """Its total is state, but no field."""
 
     def __post_init__(self):
-        self.total = self.price * (100 + running.tax_percent)
+        self.total = self.price * 107
 
 
 @dataclasses.dataclass(eq=False)

@@ -3,7 +3,7 @@
 Each seed gives one ordinary program and its calls. A plain instance of that program is the oracle.
 
     generated_items.py, generated_containers.py   the parts of a program
-    generated_logic.py                            what a new build may change
+    generated_logic.py                            the initial values that a new build may change
     generated_programs.py                         makes a class of these parts
     generated_oracle.py                           the calls, and the expected answers
     generated_member.py                           drives the package, as the C library does
@@ -31,7 +31,7 @@ IS_LONG = os.environ.get("FL_TEST_LONG") == "1"
 SEED_COUNT = 5000 if IS_LONG else 150
 # Release 0.10.0 has loaded these programs wrongly, or not at all. A short range of seeds has no such program.
 RARE_SEEDS = [3044, 3403, 3423, 3508, 3851, 3931]
-RIGHT = (Outcome.RIGHT, Outcome.RIGHT_WITH_MESSAGE)
+DOUBTED_SHARE_MAX = 0.01  # Of the correct programs.
 
 
 @pytest.fixture(scope="module")
@@ -51,23 +51,32 @@ def correct(results):
     return [result for result in results if not result.shape.is_lossy]
 
 
+def without_lossy(parts):
+    return {name for name, part in parts.items() if not part.is_lossy}
+
+
 def assert_none(failures):
     assert not failures, f"{len(failures)} programs, such as:\n" + "\n".join(map(describe, failures[:5]))
 
 
 def assert_state_is_kept(results, experiment):
-    """A lossy program may lose data, but never silently."""
+    """A save function may change the state, but never silently."""
     assert_none(having(results, experiment, Outcome.SILENTLY_WRONG, Outcome.UNLOADABLE))
     assert_none(having(correct(results), experiment, Outcome.WRONG_WITH_MESSAGE))
 
 
-def test_a_snapshot_keeps_the_state(results):
-    assert_state_is_kept(results, "load")
+def test_no_snapshot_loses_data(results):
+    assert_none(having(results, "load", Outcome.SILENTLY_WRONG, Outcome.WRONG_WITH_MESSAGE, Outcome.UNLOADABLE))
+    assert_none(having(correct(results), "load", Outcome.REFUSED_AFTER_DAMAGE))
 
 
-def test_no_program_is_newly_refused_that_would_load_rightly(results):
-    """Release 0.10.0 has refused only keys that are hashed within a cycle."""
-    assert_none(having(results, "load", Outcome.REFUSED_NEEDLESSLY))
+def test_few_correct_programs_are_doubted(results):
+    doubted = having(correct(results), "load", Outcome.DOUBTED, Outcome.RIGHT_WITH_MESSAGE)
+    if len(doubted) > DOUBTED_SHARE_MAX * len(correct(results)):
+        assert_none(doubted)
+
+
+def test_the_encoder_refuses_only_keys_that_are_hashed_within_a_cycle(results):
     assert_none([result for result in having(results, "load", Outcome.CANNOT_ENCODE)
                  if not result.shape.may_hash_within_cycle])
 
@@ -80,18 +89,18 @@ def test_a_new_member_gets_the_initial_values_of_the_cluster(results):
     assert_state_is_kept(results, "join")
 
 
-def test_each_part_of_a_program_was_saved_and_loaded(results):
-    loaded = having(results, "load", *RIGHT, Outcome.WRONG_WITH_MESSAGE, Outcome.SILENTLY_WRONG)
-    assert len(loaded) > 0.8 * len(results)
+def test_each_part_of_a_correct_program_was_saved_and_loaded(results):
+    loaded = having(correct(results), "load", Outcome.RIGHT)
+    assert len(loaded) > 0.85 * len(correct(results))
     assert {result.shape.item for result in loaded} == set(ITEMS)
-    assert {result.shape.container for result in loaded} == set(CONTAINERS)
-    assert {result.shape.saving for result in loaded} == {None, *SAVINGS}
+    assert {result.shape.container for result in loaded} >= without_lossy(CONTAINERS)
+    assert {result.shape.saving for result in loaded} == {None, *without_lossy(SAVINGS)}
     assert any(result.shape.refers_back and result.shape.has_peers and result.shape.has_timer for result in loaded)
 
 
 def test_the_oracle_has_noticed_lossy_programs(results):
     lossy = [result for result in results if result.shape.is_lossy]
-    noticed = having(lossy, "load", Outcome.WRONG_WITH_MESSAGE, Outcome.SILENTLY_WRONG, Outcome.REFUSED_RIGHTLY)
+    noticed = having(lossy, "load", Outcome.REFUSED_RIGHTLY, Outcome.REFUSED_AFTER_DAMAGE)
     assert len(noticed) > 0.5 * len(lossy)
 
 

@@ -424,6 +424,8 @@ def fill_sparsely(items):
     (pickle.dumps, pickle.loads, list, lambda items: items.append("a constant"))], ids=["set", "pickle"])
 def test_a_correct_program_passes_although_a_load_changes_its_bytes_and_its_objects(save, load, empty, add):
     class Catalog:
+        __fairlead_lossless__ = True
+
         def __init__(self):
             self.index = Index(empty())
 

@@ -113,7 +113,8 @@ def test_a_wrong_rename_is_refused_at_once(renamed):
 
 
 def converting(get, put=lambda self, state: setattr(self, "got", state)):
-    return with_attributes({"data": {}}, __getstate__=get, __setstate__=put)
+    """`put` only records its argument, so the class must opt out of the snapshot check."""
+    return with_attributes({"data": {}}, __getstate__=get, __setstate__=put, __fairlead_lossless__=True)
 
 
 def versioned(get, version):
@@ -142,9 +143,10 @@ def test_setstate_gets_another_form_only_with_its_version(caplog):
 
 
 @pytest.mark.parametrize("slots", [(), ("forgotten",)])
-def test_an_attribute_that_getstate_leaves_out_is_reported_once(caplog, slots):
+def test_an_attribute_that_getstate_leaves_out_refuses_the_save(caplog, slots):
     class Store(Base):
         __slots__ = slots
+        __fairlead_local__ = ["cache"]
 
         def __init__(self):
             self.jobs, self.cache, self.forgotten, self.lock = collections.deque(), {}, 0, threading.Lock()
@@ -160,8 +162,7 @@ def test_an_attribute_that_getstate_leaves_out_is_reported_once(caplog, slots):
             self.jobs.extend(jobs)
 
     machine = after(Store, "self.jobs.append(1); self.cache[1] = self.forgotten = 1")
-    assert machine.save() and machine.save()
-    assert re.findall(r"loses the changes of the attributes (.*?)\.", caplog.text) == ["['forgotten']"]
+    assert machine.save() is None and "after a load, the attribute forgotten would differ" in caplog.text
 
 
 def test_a_container_as_a_base_needs_getstate():
