@@ -43,6 +43,7 @@ struct fl__release_state {
     enum fl__release_mode mode;
     uint64_t build;        /* The id under which the record knows this member's build, or else its own id. */
     bool do_builds_differ; /* The data members report different builds, so level 19 must wait. */
+    fl_id unreported;      /* A data member whose build is unknown, with the same effect; 0: there is none. */
     bool is_limited;       /* One of the next two limits is below UINT64_MAX. */
     fl_index write_limit;  /* No later write is applied. Entries that do not call the program still are. */
     fl_index entry_limit;  /* No later entry of any kind is applied. */

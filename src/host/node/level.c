@@ -35,7 +35,7 @@
  *   - all members, learners too, support it and are connected. A disconnected member may be about to return
  *     with the older version;
  *   - their announced levels have not changed for ten minutes. Until then an operator can simply downgrade;
- *   - for level 19, the data members of a replica report one build. Any other member would have to stand by.
+ *   - for level 19, all data members of a replica report one build. Any other member would have to stand by.
  *
  * An operator may request it earlier (fl_node_upgrade()). Afterwards a version without that level is refused:
  * by the members that have the entry, and at its own start if its log has it.
@@ -196,10 +196,16 @@ static struct outlook look_ahead(struct fl_node *node)
     return ahead;
 }
 
+/* NULL: the builds of all data members are known, or this node is no replica. */
+static const struct fl_node_member *find_unreported(const struct fl_node *node)
+{
+    return node->release.unreported != 0 ? fl__roster_find(&node->roster, node->release.unreported) : NULL;
+}
+
 static bool awaits_one_build(const struct fl_node *node, const struct outlook *ahead)
 {
     const bool would_begin = node->roster.level < FL__LEVEL_ONE_BUILD && ahead->next >= FL__LEVEL_ONE_BUILD;
-    return would_begin && node->release.do_builds_differ;
+    return would_begin && (node->release.do_builds_differ || find_unreported(node));
 }
 
 static fl_time_us due_at(const struct fl_node *node, const struct outlook *ahead)
@@ -379,6 +385,11 @@ int fl_node_upgrade(struct fl_node *node, bool begins, struct fl_error_report *r
         return fl__report(report, FL_ENOTLEADER, "%s does not lead", node->identity.name);
     fl__node_now(node);
     const struct outlook ahead = look_ahead(node);
+    if (awaits_one_build(node, &ahead) && !node->release.do_builds_differ)
+        return fl__report(report, FL_EREFUSED,
+                          "the build of %s is unknown, and level %d allows only one; start that member, or "
+                          "remove it if it is lost",
+                          find_unreported(node)->name, FL__LEVEL_ONE_BUILD);
     if (awaits_one_build(node, &ahead))
         return fl__report(report, FL_EREFUSED,
                           "the members have different builds, and level %d allows only one; start all with "

@@ -118,6 +118,14 @@ bool fl__reports_have_different_builds(const struct fl_node *node)
     return false;
 }
 
+fl_id fl__reports_find_unreported(const struct fl_node *node)
+{
+    for (uint32_t k = 0; k < node->roster.count; k++)
+        if (!node->roster.members[k].is_witness && !find_latest_report(node, k))
+            return node->roster.members[k].id;
+    return 0;
+}
+
 void fl__reports_check(const struct fl_node *node)
 {
     const struct fl__release_report *own = &node->release.tasks->own;

@@ -33,6 +33,8 @@ bool fl__reports_have_majority(const struct fl_node *node, uint64_t build, uint6
 const struct fl__release_report *fl__reports_find_other_standby(const struct fl_node *node);
 /* Whether two members have different builds, even if the record has both. */
 bool fl__reports_have_different_builds(const struct fl_node *node);
+/* A data member that is not connected, or has sent no report on its connection; 0: there is none. */
+fl_id fl__reports_find_unreported(const struct fl_node *node);
 void fl__reports_check(const struct fl_node *node); /* Asserts P1 to P3. */
 
 #endif
