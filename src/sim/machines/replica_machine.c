@@ -275,6 +275,22 @@ static void maybe_resume(struct process *process)
     schedule(process, FL__ENGINE, now(&process->driver) + REST_US);
 }
 
+/* Notes that the member has stopped at an entry that needs a higher version. */
+static void watch_version(struct process *process)
+{
+    struct fl__replica_history *history = &process->run->history;
+    const struct fl__sessions *sessions = &process->dispatcher.sessions;
+    if (!fl__sessions_have_failed(sessions) ||
+        sessions->lowest_version <= process->dispatcher.application.version)
+        return;
+    fl__mark(history->life->result, FL__MARK_VERSION_STOPPED);
+    if (process->state.build)
+        history->releases.hosts[process->state.member->number].needed_version =
+            sessions->lowest_version - history->wrapper.version;
+    else
+        process->state.program.is_too_old = true;
+}
+
 static void look_after(struct process *process)
 {
     struct run *run = process->run;
@@ -284,6 +300,7 @@ static void look_after(struct process *process)
     if (!node || !process->state.member->node)
         return;
     fl__releases_check(&process->state);
+    watch_version(process);
     const struct fl__machine_report *report = &node->machine_report;
     const bool has_stopped = fl__machine_state_is_ruined(&node->machine_state) && node->fatal.halt.index != 0;
     const char *alarm =
@@ -645,7 +662,7 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
         process->actors[FL__ENGINE].busy_until = now(&process->driver) + 3 * FL__SECOND;
     fl__coordination_open(&process->state, node);
     if (process->state.build)
-        fl__releases_open(&process->state);
+        fl__releases_open(&process->state, node);
     fl__dispatcher_note_opened(&process->dispatcher, node);
     start_if_added(process);
 }
@@ -756,7 +773,7 @@ static void go_back(void *context, fl_index index)
 static void deploy(void *context)
 {
     struct run *run = context;
-    fl__releases_act(&run->history);
+    fl__rollouts_act(&run->history);
 }
 
 /* The life has a copy of the machine, which gets this run as its context. */
