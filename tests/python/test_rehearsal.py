@@ -209,7 +209,9 @@ def test_no_file_follows_a_save_that_has_changed_the_state(caplog, size):
         lru.keys.sort()
         return lru.keys
 
-    machine = after(scheduler(fairlead.Stored(Lru, sort, Lru)), f"self.data = Lru([b'x' * {size}, b'a'])")
+    machine = after(scheduler(fairlead.Stored(Lru, sort, Lru)), f"self.data = Lru([b'x' * {size}])")
+    assert machine.save()
+    machine.write("run", "self.data.keys.append(b'a')")
     assert machine.save() is None and machine.save() is None
     assert "its save functions have changed the state" in caplog.text
 
