@@ -55,6 +55,9 @@ FAULT(STANDING_BY, "standing_by", BEHIND, UNUSABLE | FL__CAMPAIGN,
 FAULT(IN_DOUBT, "in_doubt", BEHIND, FL__SERVE | FL__SHOW_STATE,
       node->machine_report.is_in_doubt,
       "it computes other results than callers got", "start all members, so that a comparison of their states can decide")
+FAULT(GUESSING, "guessing", BEHIND, FL__SERVE | FL__SHOW_STATE | FL__LEAD,
+      node->machine_report.is_guessing,
+      "it has replayed old writes with its own initial values", "start a member that has run those writes before, which then logs the true values")
 FAULT(OUTVOTED, "outvoted", DAMAGED, FL__LEAD | FL__CAMPAIGN | FL__SEND_STATE,
       node->snapshots.quarantine.outvoted != 0 && !node->options.replace_outvoted_state,
       "its state is outvoted", "let its program call fl_node_resync(), or restart it with replace_outvoted_state")

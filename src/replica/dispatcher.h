@@ -99,6 +99,7 @@ struct fl__dispatcher {
     struct fl__actor_driver *driver;
     struct fl_application application;
     struct fl__build build;
+    bool (*is_guessing)(void *state); /* The option; may be NULL. */
     struct fl__logger log;
     struct fl__buffer empty_state; /* What save() wrote at the start. Loading it resets the state. */
 
@@ -122,6 +123,7 @@ struct fl__dispatcher {
     /* The applier's. */
     struct fl__sessions sessions;
     bool is_in_done;
+    bool has_guessed; /* The last answer of is_guessing(). */
     bool lacks_state; /* load() has failed for the empty state. */
 
     /* Under the lock. */

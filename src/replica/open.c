@@ -74,6 +74,7 @@ static int set_options(struct fl_replica *replica)
         return result;
     fl__dispatcher_set_build(&replica->dispatcher, &build, node);
     replica->dispatcher.timer.holds_timer = options->holds_timer;
+    replica->dispatcher.is_guessing = options->is_guessing;
     node->program_id += fl__program_libraries_id(); /* The callbacks, or what they call, may be in one. */
     if (options->tune)
         options->tune(options->context, node, &replica->member_options);

@@ -7,6 +7,8 @@
 static uint32_t find_digest(const struct fl_pack *pack)
 {
     const struct fl__buffer *results = &pack->results.bytes;
+    if (pack->is_incomparable)
+        return FL__DIGEST_UNKNOWN;
     if (pack->is_summarized)
         return (uint32_t)pack->summary_hash | FL__DIGEST_IS_KNOWN | FL__DIGEST_OF_SUMMARIES;
     if (results->size == 0)

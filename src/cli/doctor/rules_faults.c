@@ -36,6 +36,7 @@ static const struct {
     [FL__NODE_FAULT_LOG_DIFFERS] = {.code = FL__CODE_LOG_MISMATCH},
     [FL__NODE_FAULT_STANDING_BY] = {FL__CODE_STANDS_BY, "", "stands by"},
     [FL__NODE_FAULT_IN_DOUBT] = {.code = FL__CODE_DIFFERENT},
+    [FL__NODE_FAULT_GUESSING] = {.code = FL__CODE_DIFFERENT},
     [FL__NODE_FAULT_ENTRY_UNREADABLE] = {.code = FL__CODE_SCRUBBED},
     [FL__NODE_FAULT_DISK_HUNG] = {FL__CODE_HUNG_DISK, "the disk of ", "hangs"},
     [FL__NODE_FAULT_LOG_UNREADABLE] = {.code = FL__CODE_SCRUBBED},

@@ -319,7 +319,7 @@ static const struct {
     [QUARANTINED] = {"quarantined", "quarantined", true, FL__FAULT(QUARANTINED) | FL__FAULT(OUTVOTED)},
     [SUSPENDED] = {"suspended", "suspended", true,
                    FL__FAULT(LOAD_FAILED) | FL__FAULT(CALLBACK_STUCK) | FL__FAULT(CANNOT_APPLY) |
-                       FL__FAULT(IN_DOUBT)},
+                       FL__FAULT(IN_DOUBT) | FL__FAULT(GUESSING)},
     [HUNG] = {"with a hung disk", "disk hangs", false, FL__FAULT(DISK_HUNG)},
     [FULL] = {"with a full disk", "disk full", true, FL__FAULT(DISK_FULL)},
     [IMPAIRED] = {"impaired", "impaired", true, 0},

@@ -72,6 +72,7 @@ struct fl__machine_report {
     fl_time_us callback_us;
     bool is_reading;                            /* Entries wait for a long read or query of a client. */
     bool is_stuck;                              /* That time has reached FL__STUCK_US. */
+    bool is_guessing;                           /* See that option in fairlead/replica.h. */
     bool is_timer_skipped, is_deadline_invalid; /* Either suspends timers: see replica/timer.h. */
 
     /* Only in a copy from fl__look_machine(). Equal states may give different snapshots; and the newest

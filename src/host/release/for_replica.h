@@ -38,6 +38,7 @@ struct fl__batch_summary {
     struct fl__agreement agreement; /* The node's before the batch, and the replica's after it. */
     fl_index last_write;            /* The last entry with commands or a timer; 0: the batch has none. */
     bool has_new_process;           /* A process registers in the batch, or writes for the first time. */
+    bool is_guessing;               /* See that option in fairlead/replica.h. */
     struct fl__rerun_count rerun;   /* Since the state was last loaded. */
     fl_time_us apply_us;            /* How long the callbacks took. */
 };
@@ -51,6 +52,7 @@ void fl__node_note_batch_done(struct fl_node *node, const struct fl__batch_summa
 /* Reports a difference without `must_stop`. True: the member is in doubt now, and must serve nothing. */
 bool fl__node_note_difference(struct fl_node *node, const struct fl__difference *difference);
 void fl__node_note_reset(struct fl_node *node); /* The application returns to its empty state. */
+void fl__node_note_load(struct fl_node *node);  /* Its state is being replaced, also by the empty one. */
 
 /* -------------------------------------------------------------------------------------------------- saves */
 
