@@ -10,5 +10,7 @@
 struct fl_application fl__python_application(PyObject *machine, uint16_t checksum_format, bool has_timer);
 /* For `holds_timer` of struct fl_replica_options. */
 bool fl__python_holds_timer(void *machine);
+/* For `is_guessing` of the same struct. */
+bool fl__python_is_guessing(void *machine);
 
 #endif

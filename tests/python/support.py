@@ -49,6 +49,11 @@ def take_snapshot(admin):
     program("snapshot", "--node", admin)
 
 
+def force_replay(tmp_path):
+    """The member of the fixture open_one would start from its checkpoint."""
+    (tmp_path / "data/fairlead-checkpoint").unlink(missing_ok=True)
+
+
 def status(admin):
     return json.loads(program("status", "--node", admin, "-o", "json", check=False) or "{}")
 

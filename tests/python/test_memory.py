@@ -336,7 +336,7 @@ def test_a_deadline_that_a_restart_loses_is_a_fault():
 def test_a_write_that_raises_on_only_one_member_is_a_fault():
     cached = fairlead.in_memory(Cached)
     cached.fill()
-    with pytest.raises(AssertionError, match=r"different outcomes .* it returned, and pop\(\) raised IndexError"):
+    with pytest.raises(AssertionError, match=r"different outcomes .* it returned None, and pop\(\) raised IndexError"):
         cached.pop()
 
 
