@@ -23,7 +23,7 @@ OPTIONS = {
     "application": (str, "NAME", "the application's name, if not that of the class"),
     "version": (int, "N", "the application's version"),
     "release": (str, "NAME", "this release's name; a member with another name stands by until a majority has it"),
-    "build": (str, "TEXT", "replaces the hash of the source, and claims that all programs with this text have one logic"),
+    "build": (str, "TEXT", "replaces the source's hash, and claims that programs with this text have one logic"),
     "election_timeout": (float, "SECONDS", "the time without a leader before an election"),
     "bootstrap_delay": (float, "SECONDS", "how long all members must be empty before they create a cluster"),
     "open_timeout": (float, "SECONDS", "how long to wait for a directory, port or socket that is in use"),

@@ -444,8 +444,8 @@ def test_a_changed_class_attribute_keeps_the_log_also_for_the_next_replica(open_
     with open_one(Careless, application="Store", build="fixed") as store:
         store["a"] = 1
     caplog.clear()
-    with open_one(Careless, application="Store", build="fixed") as store:  # Its writes leave the dict as it has found it.
-        store["a"] = 1
+    with open_one(Careless, application="Store", build="fixed") as store:
+        store["a"] = 1  # This leaves the dict as the replica has found it.
         wait_for(lambda: "class attribute Careless.data has changed" in caplog.text)
     with open_one(Store, build="fixed") as store:
         assert store["a"] == 1

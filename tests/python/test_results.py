@@ -1,5 +1,5 @@
 """What members compare of a write's result, and the texts that stand for the library's objects."""
-import collections
+import collections  # noqa: F401 (The codes use it.)
 import dataclasses
 import decimal
 import functools

@@ -163,7 +163,8 @@ async function checkGuessedFee() {
     .replace('import os\n', 'import logging, os\nlogging.basicConfig(level="INFO")\n');
   writeFileSync(copy, source, { mode: 0o755 });
   const directory = (name) => join(home, `guessing-${name}`);
-  for (const name of ['n1', 'n2', 'n3']) execFileSync('cp', ['-a', join(home, `prices-initial-${name}`), directory(name)]);
+  for (const name of ['n1', 'n2', 'n3'])
+    execFileSync('cp', ['-a', join(home, `prices-initial-${name}`), directory(name)]);
   for (const name of ['n2', 'n3']) {
     for (const file of ['python-first-state', 'fairlead-checkpoint']) rmSync(join(directory(name), file));
     writeFileSync(join(directory(name), 'lock-process'), ''); // As in a directory that a later release has made.
