@@ -3,7 +3,7 @@
 
 #include "cli/query/survey.h"
 
-/* Until the member has a verdict to explain, the table of faults supplies the texts. */
+/* Until the member gives a cause of its own, the table of faults supplies the texts. */
 static struct fl__build_status explain_wait(const struct fl__view *view, enum fl__build_state state,
                                             enum fl__fault_id fault)
 {
@@ -23,7 +23,7 @@ struct fl__build_status fl__build_status_of(const struct fl__survey *survey, con
     if (fl__view_is_starting(view))
         return explain_wait(view, FL__BUILD_STATE_STARTING, FL__NODE_FAULT_BUILD_UNDECIDED);
     if (view->build[0] == '\0')
-        return none; /* A server, or a program that sets neither `release` nor `build`. */
+        return none; /* It is no replica, or one of 0.11.0 without `release` and `build`. */
 
     /* A member that the leader does not hear may believe for a moment that it is still ready. */
     const bool serves = view->ready && view->is_up;

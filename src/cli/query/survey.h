@@ -298,7 +298,7 @@ static inline bool fl__view_stands_by(const struct fl__view *view)
     return fl__faults_first(fl__view_faults(view), FL__SERVE) == fl__fault_row(FL__NODE_FAULT_STANDING_BY);
 }
 
-/* Its build is on trial or waits for its admission, and it has no fault that a start would not explain. */
+/* Its cluster has not chosen a build yet, and it has no fault that a start would not explain. */
 bool fl__view_is_starting(const struct fl__view *view);
 
 /* Its own results differ from those that callers got, and no stop at an entry says so. */

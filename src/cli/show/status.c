@@ -680,12 +680,13 @@ void fl__status_findings(const struct fl__survey *survey, const char *program, c
 
 void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out)
 {
-    static const uint32_t noted[] = {
-        FL__CODE_CLIENT_PORT,  FL__CODE_STOPPED_AT_ENTRY, FL__CODE_LONG_ENTRY,
-        FL__CODE_VERDICT,      FL__CODE_BUILDS_DIFFER,    FL__CODE_DIFFERENT,
-        FL__CODE_CLOCKS,       FL__CODE_SCRUBBED,         FL__CODE_LOST,
-        FL__CODE_LEFT_DRAINED, FL__CODE_CERTIFICATE,      FL__CODE_BAD_CERTIFICATE,
-        FL__CODE_UPGRADE,      FL__CODE_TOO_OLD,          0};
+    static const uint32_t noted[] = {FL__CODE_CLIENT_PORT,     FL__CODE_STOPPED_AT_ENTRY,
+                                     FL__CODE_LONG_ENTRY,      FL__CODE_BUILDS_DIFFER,
+                                     FL__CODE_DIFFERENT,       FL__CODE_CLOCKS,
+                                     FL__CODE_SCRUBBED,        FL__CODE_LOST,
+                                     FL__CODE_LEFT_DRAINED,    FL__CODE_CERTIFICATE,
+                                     FL__CODE_BAD_CERTIFICATE, FL__CODE_UPGRADE,
+                                     FL__CODE_TOO_OLD,         0};
     char program[FL__WORD_SIZE];
     fl__program(program);
     print_application(survey, out);
