@@ -12,6 +12,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
 /* The build of a file with these bytes; 0: the file is refused. */
 static uint32_t build_of_bytes(const uint8_t *bytes, size_t size)
 {

@@ -1,10 +1,5 @@
 /* program_build_test.c - the reader of ELF files, with this program's own file and damaged copies of it.
  * tests/process/program_build.mjs compares the builds of real compilations. */
-#include <stddef.h>
-#include <stdint.h>
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
 #include "base/random.h"
 #include "fuzz/program_fuzz.c" /* NOLINT(bugprone-suspicious-include) */
 #include "support/seeds.h"
