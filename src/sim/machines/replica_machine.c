@@ -655,6 +655,9 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
         host->agreement = (struct fl__agreement){0};
     host->id = node->identity.incarnation;
     node->fatal.crashes->agreement = host->agreement;
+    /* A real crash file has both numbers, or neither. The runs with releases keep a whole crash record. */
+    if (!process->state.build && node->fatal.crashes->reached < host->agreement.agreed)
+        node->fatal.crashes->reached = host->agreement.agreed;
     process->state.program.checked = fl__replica_history_find_recorded(
         &run->history, run->history.position_count - 1, host->agreement.agreed);
     if (life->membership.replaces_victim &&

@@ -365,7 +365,7 @@ void fl__releases_check(struct fl__replica_state *state)
     if (host->dispatcher->outbox.session != 0 && host->dispatcher->batch_count == 0)
         node->fatal.crashes->is_stale = false; /* As in replica/threads.c. */
     /* A bootstrap or a restore may make a configuration that has level 19 from the start. */
-    const bool is_appended = node->roster.index > 1 && node->roster.index > node->found.last;
+    const bool is_appended = node->roster.index > 1 && node->roster.index > life->disaster.inherited.first;
     if (life->upgrade.from != 0 && is_appended &&
         node->roster.began[FL__LEVEL_ONE_BUILD] == node->roster.index)
         check_gate(state);
