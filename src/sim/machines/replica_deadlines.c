@@ -11,9 +11,13 @@ void fl__deadlines_draw(struct fl__replica_history *history)
 {
     struct fl__replica_deadlines *deadlines = &history->deadlines;
     deadlines->chance = fl__chance_begin(history->life->plan.seed, FL__STREAM_DEADLINES);
-    deadlines->have_changes = fl__chance_is(&deadlines->chance, history->life->fatal_entries ? 200 : 500);
+    const bool has_releases = history->life->plan.has_releases;
     /* Without releases, all processes have one build. A strict program of that kind must be deterministic. */
-    deadlines->have_changes &= history->life->plan.has_releases || !history->programs.is_strict;
+    if (!has_releases && history->programs.is_strict)
+        return;
+    const uint32_t usual_chance = has_releases ? 500 : 900;
+    deadlines->have_changes =
+        fl__chance_is(&deadlines->chance, history->life->fatal_entries ? 200 : usual_chance);
 }
 
 void fl__deadlines_open(struct fl__replica_state *state)

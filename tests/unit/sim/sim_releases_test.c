@@ -10,7 +10,7 @@
 #include "support/seeds.h"
 #include "support/test.h"
 
-#define RUNS_MAX 600
+#define RUNS_MAX 1500 /* One run in a hundred reaches the rarest coverage point. */
 
 static void run(enum fl_sim_mode mode, uint64_t seed, struct fl_sim_result *reached)
 {
