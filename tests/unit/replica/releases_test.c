@@ -642,6 +642,38 @@ TEST(test_a_release_does_not_open_on_one_copy_while_a_voter_is_away)
     faulty_end();
 }
 
+TEST(test_a_leader_with_the_old_build_hands_over_before_the_next_release_opens)
+{
+    begin(3, true);
+    for (int n = 0; n < 2; n++)
+        block_snapshot_files(n); /* The standbys cannot fetch the base, so the release stays closed. */
+    restart(0, "b", 10);
+    faulty_stop(1);
+    assert_int_equal(faulty_write(2), 3);
+    restart(1, "b", 10);
+    AWAIT(has_logged(2, "switches to a new release"));
+    AWAIT(has_logged(2, "transfers the leadership") || look(2)->status.role != FL_LEADER);
+    faulty_end();
+}
+
+/* On a busy machine, no follower may be fit just then. So the test repeats the stop until one was. */
+static bool hands_over_at_its_stop(int n)
+{
+    if (!status_of(n).is_leader)
+        return false;
+    faulty_stop(n);
+    const bool has_handed_over = has_logged(n, "transfers the leadership");
+    faulty_start(n);
+    return has_handed_over;
+}
+
+TEST(test_a_leader_hands_over_when_it_stops)
+{
+    begin(3, true);
+    AWAIT(hands_over_at_its_stop(0) || hands_over_at_its_stop(1) || hands_over_at_its_stop(2));
+    faulty_end();
+}
+
 /* The member has the base and the release's build, so it never stands by. M1 in mode.h is asserted. */
 TEST(test_a_member_that_has_missed_a_switch_and_its_rollback_goes_on_running)
 {
