@@ -428,6 +428,12 @@ if(FL_PYTHON_INCLUDE AND TARGET fairlead_tls_static)
     set_target_properties(fairlead_python PROPERTIES PREFIX "" OUTPUT_NAME _native.abi3 C_VISIBILITY_PRESET hidden
                           LIBRARY_OUTPUT_DIRECTORY python/fairlead SKIP_BUILD_RPATH ON)
     file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/python/fairlead)
+    file(GLOB python_links ${PROJECT_BINARY_DIR}/python/fairlead/*.py)
+    foreach(link ${python_links})
+        if(NOT EXISTS ${link}) # Its source file was deleted, and a copy of the package would fail.
+            file(REMOVE ${link})
+        endif()
+    endforeach()
     foreach(file ${python_files})
         file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${file} ${PROJECT_BINARY_DIR}/${file} COPY_ON_ERROR SYMBOLIC)
     endforeach()
