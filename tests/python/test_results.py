@@ -57,7 +57,7 @@ class Till:
 def ring():
     nodes = [Node(name) for name in NAMES]
     for one, other in zip(nodes, nodes[1:] + nodes):
-        one.neighbors.append(other.neighbors)
+        one.neighbors += one.name, other.neighbors
     return {name: node.neighbors for name, node in zip(NAMES, nodes)}
 
 
