@@ -44,8 +44,11 @@ FAULT(REFUSED, "refused", NO_QUORUM, FL__SERVE | FL__SHOW_STATE,
       fl__transport_is_refused(&node->transport),
       "the other members refuse it", "correct the setting that its log names, or replace the node")
 FAULT(QUARANTINED, "quarantined", DAMAGED, UNUSABLE | FL__CAMPAIGN | FL__SEND_STATE,
-      fl__node_is_set_aside(node),
+      node->snapshots.quarantine.outvoted != 0,
       "its state is outvoted", "start all members: the node fetches the majority's state by itself")
+FAULT(DISPUTED, "disputed", DAMAGED, UNUSABLE | FL__SEND_STATE,
+      node->snapshots.dispute.index != 0 && node->snapshots.quarantine.outvoted == 0,
+      "its state differs from another, and no majority decides", "start all members, and let them compare their rebuilt states. If these differ too, choose one")
 FAULT(LOG_DIFFERS, "log_differs", DAMAGED, UNUSABLE | FL__USE_LOG | FL__SEND_STATE,
       node->is_excluded,
       "its log has another history than the cluster's", "save its data, then replace the node")
@@ -58,9 +61,6 @@ FAULT(IN_DOUBT, "in_doubt", BEHIND, FL__SERVE | FL__SHOW_STATE,
 FAULT(GUESSING, "guessing", BEHIND, FL__SERVE | FL__SHOW_STATE | FL__LEAD,
       node->machine_report.is_guessing,
       "it has replayed old writes with its own initial values", "start a member that has run those writes before, which then logs the true values")
-FAULT(OUTVOTED, "outvoted", DAMAGED, FL__LEAD | FL__CAMPAIGN | FL__SEND_STATE,
-      node->snapshots.quarantine.outvoted != 0 && !node->options.replace_outvoted_state,
-      "its state is outvoted", "let its program call fl_node_resync(), or restart it with replace_outvoted_state")
 FAULT(ENTRY_UNREADABLE, "entry_unreadable", DAMAGED, FL__LEAD,
       node->snapshots.first_hole != 0,
       "an entry of its log is damaged", "start all members: one of them may have the entry. Check its disk")

@@ -67,6 +67,12 @@ WHEN(node->outvoted != 0)
     NODE(uint64_t, outvoted, "outvoted", node->outvoted)
 WHEN(overview->events.counts[FL_NODE_OUTVOTED] != 0)
     NODE(uint64_t, quarantines, "quarantines", overview->events.counts[FL_NODE_OUTVOTED])
+/* The entry of a dispute, while no majority decides about this state; and the number of disputes since the
+ * process started. */
+WHEN(node->disputed != 0)
+    NODE(uint64_t, disputed, "disputed", node->disputed)
+WHEN(overview->events.counts[FL_NODE_DISPUTED] != 0)
+    NODE(uint64_t, disputes, "disputes", overview->events.counts[FL_NODE_DISPUTED])
 /* A second cluster exists beside this one: see enum fl_succession. */
 WHEN(node->succession != FL_SUCCESSION_NONE)
     NODE(char[33], other_cluster_id, "other_cluster_id", FL__ID_TEXT(node->other_cluster_id))

@@ -289,6 +289,7 @@ static void fill_faults(const struct fl_node *node, struct fl_node_status *out)
     out->fatal_is_tick = halt->is_tick;
     out->skipped = node->roster.skip_count;
     out->outvoted = node->snapshots.quarantine.outvoted;
+    out->disputed = out->outvoted == 0 ? node->snapshots.dispute.index : 0;
     if (damage)
         describe_damage(node, damage, out->damage, sizeof out->damage);
 }

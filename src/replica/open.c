@@ -61,7 +61,6 @@ static int set_options(struct fl_replica *replica)
     node->insecure = options->insecure;
     node->admin = options->admin;
     node->application = replica->dispatcher.application.name;
-    node->replace_outvoted_state = true;
     node->phrase = find_phrase;
     node->log = log_line;
     node->log_context = replica;

@@ -7,6 +7,7 @@
  * a cut: the switch to a new release from a checkpoint that lacks the last writes. */
 #include "base/acceptance.h"
 #include "cli/admin/accept_file.h"
+#include "cli/admin/keep_state.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
@@ -501,11 +502,18 @@ static int choose(struct skipping *skipping)
     return entry->passed[0] != '\0' ? copy(skipping) : skip_everywhere(skipping);
 }
 
+static bool is_choice_confirmed(const struct fl__command_line *call)
+{
+    return is_confirmed(&call->settings, "Keep this data?");
+}
+
 static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
     uint64_t index = 0;
     struct skipping skipping = {.call = call, .survey = survey, .asker = asker};
     (void)fl__value_count(call->arguments[0], &index);
+    if (fl__settings_text(&call->settings, "keep") != NULL)
+        return fl__keep_state(survey, asker, call, index, is_choice_confirmed);
     snprintf(skipping.index, sizeof skipping.index, "%" PRIu64, index);
     fl__advice_cluster(&call->settings, skipping.options, sizeof skipping.options);
     fl__fatal_entry_find(survey, index, &skipping.entry);
@@ -533,15 +541,19 @@ static int run_skip(const struct fl__command_line *call)
                      FL__CLUSTER_OPTIONS(&call->settings));
         return FL__EXIT_USAGE;
     }
-    if (fl__settings_flag(&call->settings, "accept") && fl__settings_flag(&call->settings, "retry")) {
-        fl__say_error(FL__CODE_USAGE, "--accept and --retry exclude each other");
+    const bool accepts = fl__settings_flag(&call->settings, "accept");
+    const bool retries = fl__settings_flag(&call->settings, "retry");
+    const bool keeps = fl__settings_text(&call->settings, "keep") != NULL;
+    if (accepts + retries + keeps > 1) {
+        fl__say_error(FL__CODE_USAGE, "%s and %s exclude each other", accepts ? "--accept" : "--retry",
+                      keeps ? "--keep" : "--retry");
         fl__say_fact("do", "leave out one of them");
         return FL__EXIT_USAGE;
     }
     const char *directory = fl__settings_text(&call->settings, "dir");
     const bool names_member =
         fl__settings_text(&call->settings, "node") == NULL && fl__accept_file_fits(directory);
-    if (names_member && fl__settings_flag(&call->settings, "accept"))
+    if (names_member && accepts)
         return accept_in_directory(&call->settings, directory, index);
     return fl__survey_act(call, 0, act);
 }
@@ -553,6 +565,10 @@ static const struct fl__option skip_options[] = {
     {.name = "accept",
      .kind = FL__FLAG,
      .help = "do not skip: let a changed program change acknowledged data"},
+    {.name = "keep",
+     .kind = FL__NAME,
+     .value = "NODE",
+     .help = "do not skip: where no majority decides, this node's data replaces that of the others"},
     {.name = "force", .kind = FL__FLAG, .help = "even if an acknowledged write may be lost"},
     {.name = "yes", .kind = FL__FLAG, .help = "do not ask for confirmation"},
     ROWS_CLUSTER("30s"),
@@ -579,6 +595,9 @@ const struct fl__verb fl__verb_skip = {
         "an entry is never skipped. Start a corrected program, or use --accept, which changes acknowledged data. "
         "--accept also lets a new release run the last writes of an old one that was killed before it saved them. "
         "With --accept, --dir may name the data directory of one member, which needs no admin port and may be stopped.\n\n"
+        "If the data of nodes differs and no majority decides, they refuse requests. `fairlead doctor` then names an "
+        "entry for each of them, with which --keep chooses that node's data. For a replica without an admin port, "
+        "--accept with that entry and that member's --dir does the same.\n\n"
         "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 done, but a later entry cannot "
         "be applied either, 6 the outcome is unknown, or not all nodes are past the entry yet.",
 };

@@ -138,18 +138,16 @@ const struct fl_explanation fl__finding_pages[] = {
      "All nodes apply the same entries, and must have the same state after each of them. They compare their "
      "snapshots, and these two were not the same. So at least one node has wrong data. If a majority "
      "of all voters agrees on one state, a node with another one is quarantined: it answers no client until "
-     "it has fetched the majority's data, and keeps its own as the file snapshot-outvoted. Otherwise all "
-     "nodes keep working, and may return wrong data. A node that got a snapshot from another one has its "
-     "errors too. With two nodes, or if all states are different, it is impossible to determine which one is right. "
-     "Commands such as INCR and APPEND carry a difference forward. A replica of the library also compares its results "
-     "with those that callers got. A difference there may be harmless, such as a clock in a result.",
+     "it has fetched the majority's data, and keeps its own as the file snapshot-outvoted. Without such a "
+     "majority, as with two data nodes, the nodes that differ answer no client either. Each rebuilds its state "
+     "from an older snapshot and the log, and they serve again if their states are equal then. A replica of "
+     "the library also compares its results with those that callers got, and serves nothing while they differ.",
      "The memory of a machine flipped a bit, or the program has a bug. A bad disk is not the reason: damage "
      "to files is found by checksums.",
-     "A quarantined node repairs itself. Otherwise, "
-     "for each key that is named, read the value from a node that is right (GET, PTTL), and write it again "
-     "with SET, or delete the key. This replaces the key on all nodes. The nodes compare again with their "
-     "next snapshot, and the finding ends when the states are equal. If no key differs, but the logs do, "
-     "start the node that is wrong with an empty directory and --members. Test the memory of the "
+     "A quarantined node usually repairs itself; start all nodes. If the rebuilt states differ too, find out "
+     "which is right, and choose it with the command `skip ENTRY --keep NODE` that the finding shows. If "
+     "results differ harmlessly, as with a clock in them, set results_may_vary in C, or "
+     "stops_if_results_differ=False in Python. Test the memory of the "
      "machine. If it is good, please report the bug, with a copy of both data directories."},
     {FL__CODE_SCRUBBED, "warning", "a disk has damaged data",
      "Parts of what the node has stored are not as they were written. It noticed this when it started, while "

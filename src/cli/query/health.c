@@ -316,7 +316,7 @@ static const struct {
                      FL__FAULT(PASSED_OVER)},
     [DAMAGED] = {"damaged", "damaged", false, 0},
     [STANDING_BY] = {"standing by", "stands by", true, FL__FAULT(STANDING_BY)},
-    [QUARANTINED] = {"quarantined", "quarantined", true, FL__FAULT(QUARANTINED) | FL__FAULT(OUTVOTED)},
+    [QUARANTINED] = {"quarantined", "quarantined", true, FL__FAULT(QUARANTINED) | FL__FAULT(DISPUTED)},
     [SUSPENDED] = {"suspended", "suspended", true,
                    FL__FAULT(LOAD_FAILED) | FL__FAULT(CALLBACK_STUCK) | FL__FAULT(CANNOT_APPLY) |
                        FL__FAULT(IN_DOUBT) | FL__FAULT(GUESSING)},

@@ -490,7 +490,7 @@ static int check_node(struct fl__history *history, struct fl_error_report *repor
     if (result != FL_OK || outvoted == 0)
         return result;
     return fl__report(report, FL_EDAMAGED,
-                      "the other members have outvoted the state in %s, so its snapshots are probably wrong\n"
+                      "the state in %s is outvoted or disputed, so its snapshots may be wrong\n"
                       "  do     use the directory of another member",
                       history->directory);
 }

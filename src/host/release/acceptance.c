@@ -2,6 +2,7 @@
 #include "host/release/acceptance.h"
 
 #include "base/acceptance.h"
+#include "host/integrity/quarantine.h"
 #include "host/release/tasks.h"
 
 #include <stdio.h>
@@ -12,7 +13,9 @@
 static fl_index find_awaited_entry(const struct fl_node *node)
 {
     const struct fl__machine_report *report = &node->machine_report;
-    return report->has_stopped ? node->fatal.halt.index : report->cut_at;
+    if (report->has_stopped)
+        return node->fatal.halt.index;
+    return fl__node_is_set_aside(node) ? fl__quarantine_entry(node) : report->cut_at;
 }
 
 static void on_unlink(struct fl_io_op *op)

@@ -1,7 +1,8 @@
 /* acceptance.h - takes an operator's `skip --accept`, and reports what the new build has changed.
  *
  * A member waits for an operator at a cut (release.h), and when it has stopped because its results differ
- * (integrity/result_mismatch.h). The operator answers with FL_SKIP_ACCEPT. Without an admin port, or while the
+ * (integrity/result_mismatch.h). So may a member whose state is set aside (integrity/quarantine.h).
+ * The operator answers with FL_SKIP_ACCEPT. Without an admin port, or while the
  * member is down, `fairlead skip` creates an empty file in the data directory instead, such as
  * "fairlead-accept-57". While the member waits at that entry, it keeps trying to delete the file. So a file
  * counts only once, and only for its entry. */

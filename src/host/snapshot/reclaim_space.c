@@ -73,7 +73,7 @@ static bool is_enough(const struct fl_node *node, const struct fl__snapshot_id *
         return false;
     if (newest->index > node->applier.applied)
         return false; /* The state machine has not got that far, and may still need the earlier log. */
-    if (fl__node_is_void_at(node, newest->index))
+    if (fl__node_is_void_at(node, newest->index) || fl__node_is_disputed_at(node, newest->index))
         return false; /* No start would load this snapshot. */
     /* A file that has a state is from before fl_node_on_disk(). The state on disk may not be durable as far
      * as that file. */

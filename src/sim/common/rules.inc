@@ -93,6 +93,7 @@ RULE(S13, "S13", NODES, "A leader does not offer its state in place of a smaller
 RULE(S14, "S14", NODES, "A node finds damage in its log only if its disk was damaged.")
 RULE(D1, "D1", NODES, "A state on disk is copied from one whole view, in order.")
 RULE(D2, "D2", NODES, "A node keeps its side of the contract of struct fl_on_disk.")
+RULE(DISPUTED, "disputed", NODES, "No client is answered from a state that its node knows to be disputed or outvoted.")
 
 /* What clients see. */
 RULE(L1, "L1", NODES, "The history of each list is linearizable.")

@@ -315,6 +315,7 @@ static void look_after(struct process *process)
         fl__mark(life->result, FL__MARK_RESULTS_IN_DOUBT);
     if (node->snapshots.mismatch.is_harmless)
         fl__mark(life->result, FL__MARK_RESULTS_HARMLESS);
+    process->state.member->has_wrong_state = program->taint != FL__TAINT_NONE;
     run->is_reported |= life->is_peace && report->differs != 0;
     const bool is_passing = program->is_passing && has_faults(run) && run->history.position_count > 1;
     if (process->fix_at != 0 || is_passing || program->is_too_old ||
@@ -719,8 +720,7 @@ static bool is_settled(void *context)
         wrong_count += run->processes[n]->state.program.taint == FL__TAINT_WRONG;
         may_ask |= node->snapshots.mismatch.is_harmless;
     }
-    const bool can_decide =
-        programs->is_compared && !programs->has_versions && 2 * wrong_count != life->plan.data_count;
+    const bool can_decide = programs->is_compared && !programs->has_versions;
     const bool is_undecidable = wrong_count == life->plan.data_count || (may_ask && !can_decide);
     if (wrong_count > 0 && fl__exempt_if(life->result, FL__EXEMPT_NO_MAJORITY_STATE, is_undecidable))
         return true;
@@ -792,7 +792,6 @@ static void begin(void *context, struct fl_sim_life *life)
     life->is_machine_settled = is_settled;
     life->fill_machine_options = fill_options;
     life->deploy = deploy;
-    life->replaces_outvoted = true;
     fl__replica_history_init(&run->history, life, context);
     fl__replica_plan_draw(&run->plan, &run->history);
     fl__deadlines_draw(&run->history);
