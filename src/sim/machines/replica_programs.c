@@ -153,9 +153,10 @@ const char *fl__replica_program_find_alarm(const struct fl__replica_programs *pr
     if (!fl__exempt_if(programs->life->result, FL__EXEMPT_WRONG_STATE,
                        program->was_wrong || programs->is_spoiled || is_noisy))
         fl__count_rule(programs->life->result, FL__RULE_ALARM);
-    if (report->has_stopped && !(programs->is_strict && (program->was_wrong || member->had_wrong_state ||
-                                                         programs->lacks_informant)))
-        return "it stops for results that differ, although it is not strict, or its state never was wrong";
+    /* A right member stops too, if a wrong one has answered the caller. */
+    if (report->has_stopped &&
+        !(programs->is_strict && (program->was_wrong || programs->is_spoiled || programs->lacks_informant)))
+        return "it stops for results that differ, although it is not strict, or no state ever was wrong";
     if (report->differs != 0 && !program->was_wrong && !programs->is_spoiled && !is_noisy)
         return "it reports results that differ, although they are equal";
     return NULL;
