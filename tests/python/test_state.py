@@ -3,6 +3,7 @@ import collections
 import copy
 import dataclasses
 import functools
+import gc
 import logging
 import pickle
 import re
@@ -206,3 +207,20 @@ def test_only_states_of_one_layout_and_without_opaque_bytes_are_compared():
     assert len({0, *map(format_of, classes)}) == 1 + len(classes)
     for wrap in (bytes, lambda data: (1, data), lambda data: {"model": data}):
         assert format_of(converting(lambda self: wrap(pickle.dumps(self.data)))) == 0
+
+
+class Lists:
+    def __init__(self) -> None:
+        self.lists: list[list[int]] = []
+
+    @fairlead.write
+    def fill(self) -> None:
+        self.lists = [[k] for k in range(50_000)]
+
+
+def test_the_young_collections_skip_a_large_state_after_its_load():
+    """Each of them would pause the calls that follow a switch."""
+    machine = Machine(Lists)
+    machine.write("fill")
+    assert machine.load(machine.save())
+    assert any(one is machine.state.instance.lists for one in gc.get_objects(2)) or gc.get_freeze_count() > 0
