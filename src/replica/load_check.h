@@ -13,8 +13,8 @@
  *     24  4  the level that save() was given
  *
  *   K1  If a program of the same version has saved the snapshot, a difference means that the load has failed.
- *       So no switch hands over a state that has lost data. The node keeps the file, so a corrected load() can
- *       still restore it.
+ *       So no switch hands over a state that has lost data. The node keeps the file, so a corrected load()
+ *       can still restore it.
  *   K2  A snapshot without a trailer may be of another version, so a difference only causes a warning.
  *   K3  A reset loads the empty state, which this process has saved. A difference is a failure then too.
  *   K4  After such a reset the state may hold old data, so a load succeeds only if it passes the check. */

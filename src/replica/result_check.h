@@ -10,7 +10,7 @@
  *       Unless the application has results_may_vary, the member applies nothing more.
  *   C3  Any other difference is reported to the node, which decides: host/integrity/result_mismatch.h.
  *   C4  Results that a skip has changed are not compared. Accepted results stop no member.
- *   C5  The member counts the entries that it runs again with an operator's consent, and their differences. */
+ *   C5  The member counts the entries that an operator lets it run again, and their differences. */
 #ifndef FL_REPLICA_RESULT_CHECK_H
 #define FL_REPLICA_RESULT_CHECK_H
 

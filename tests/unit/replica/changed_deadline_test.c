@@ -79,8 +79,8 @@ TEST(test_another_deadline_under_a_fixed_build_is_noticed_at_the_first_timer)
     faulty_end();
 }
 
-/* With the later deadline, a member would leave the timer out if its entry has exactly the old deadline as its
- * time. The state would then differ too. */
+/* With the later deadline, a member would leave the timer out if its entry has exactly the old deadline as
+ * its time. The state would then differ too. */
 static uint64_t return_earlier_deadline(void *state)
 {
     const uint64_t deadline_us = ((const struct faulty_state *)state)->deadline_us;
