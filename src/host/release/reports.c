@@ -120,10 +120,16 @@ bool fl__reports_have_different_builds(const struct fl_node *node)
 
 fl_id fl__reports_find_unreported(const struct fl_node *node)
 {
-    for (uint32_t k = 0; k < node->roster.count; k++)
-        if (!node->roster.members[k].is_witness && !find_latest_report(node, k))
-            return node->roster.members[k].id;
-    return 0;
+    /* A witness also serves clusters without builds. It knows a replica's by a record or a report. */
+    bool has_builds = node->release.record.count > 0;
+    fl_id unreported = 0;
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        if (find_latest_report(node, k))
+            has_builds = true;
+        else if (!node->roster.members[k].is_witness)
+            unreported = node->roster.members[k].id;
+    }
+    return has_builds ? unreported : 0;
 }
 
 void fl__reports_check(const struct fl_node *node)

@@ -6,6 +6,7 @@
 #include "host/members/poll.h"
 #include "host/node/faults.h"
 #include "host/node/host.h"
+#include "host/node/level.h"
 #include "host/snapshot/free_space.h"
 #include "log/log.h"
 #include "support/nodes.h"
@@ -378,6 +379,25 @@ static void let_witness_lead(void)
     set_link(0, 1, false);
     nodes_run(&nodes, 30 * SECOND);
     assert_int_equal(nodes_await_leader(&nodes), 2);
+}
+
+/* Only the members of a replica report builds. */
+TEST(test_a_witness_that_leads_begins_level_19_without_reports_on_builds)
+{
+    prepare(2, 1);
+    for (uint32_t n = 0; n < nodes.count; n++)
+        start(n);
+    fl__level_limit(node_of(0), FL__LEVEL_FLOOR);
+    start_all();
+    nodes_close(&nodes, 0);
+    start_all();
+    set_link(0, 1, false);
+    nodes_run(&nodes, 30 * SECOND);
+    assert_int_equal(node_of(2)->roster.level, FL__LEVEL_FLOOR);
+    assert_int_equal(fl_node_upgrade(node_of(2), true, NULL), FL_OK);
+    nodes_run(&nodes, 2 * SECOND);
+    assert_int_equal(node_of(0)->roster.level, FL__LEVEL_ONE_BUILD);
+    nodes_end(&nodes);
 }
 
 TEST(test_a_witness_leads_while_only_it_reaches_both_data_members)
