@@ -1,8 +1,8 @@
 /* program_build.h - the default build of a C program: a hash of the bytes that are loaded from its files.
  *
- * The hash covers the loadable segments of the executable, and of the shared library that has apply(), if that
- * is another file. It leaves out the ELF header and the notes, which have the linker's build id. So neither
- * debugging information nor `strip` changes it. Other libraries are left out, because libc differs between
+ * The hash covers the loadable segments of the executable, and of the shared library that has apply(), if
+ * that is another file. It leaves out the ELF header and the notes, which have the linker's build id. So
+ * debugging information and `strip` do not count. Other libraries are left out, because libc differs between
  * machines. The bytes come from the files, because the loader and a debugger change them in memory. */
 #ifndef FL_IO_PROGRAM_BUILD_H
 #define FL_IO_PROGRAM_BUILD_H

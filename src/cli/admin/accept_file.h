@@ -1,5 +1,5 @@
-/* accept_file.h - `skip ENTRY --accept --dir PATH` for a member of a replica, which needs no admin port and may
- * be stopped. The command leaves a file that the member takes: see host/release/acceptance.h. */
+/* accept_file.h - `skip ENTRY --accept --dir PATH` for a member of a replica, which needs no admin port
+ * and may be stopped. The command leaves a file that the member takes: see host/release/acceptance.h. */
 #ifndef FL_CLI_ADMIN_ACCEPT_FILE_H
 #define FL_CLI_ADMIN_ACCEPT_FILE_H
 

@@ -17,10 +17,9 @@ enum fl__release_flag {
 
 /* It has no padding, so that memcmp() finds a change. */
 struct fl__release_report {
-    uint64_t build; /* As in struct fl__release_state. */
-    uint64_t
-        own_build; /* The id of struct fl__build. It differs from `build` only until the record is narrowed. */
-    uint64_t saver; /* The build that had saved its newest state when it started; 0: none is known. */
+    uint64_t build;     /* As in struct fl__release_state. */
+    uint64_t own_build; /* The id of struct fl__build. At level 19, `build` becomes equal to it. */
+    uint64_t saver;     /* The build that had saved its newest state when it started; 0: none is known. */
     uint64_t mode, flags;
     fl_index record;                 /* The `index` of the record that it follows. */
     struct fl__snapshot_id snapshot; /* Its newest one that is of use; index 0: none. */

@@ -52,12 +52,12 @@
  *
  * RULES
  *
- *   R1  A release has one build, and only that build runs writes, answers calls and saves its state. Any other
- *       build stands by. The first release gets the build of a majority.
+ *   R1  A release has one build, and only that build runs writes, answers calls and saves its state. Any
+ *       other build stands by. The first release gets the build of a majority.
  *       No test could replace this rule: a change may show only in a write that has not happened yet.
  *       A release from below level 19 may have several builds, or name none. They all run until level 19.
- *   R2  A member starts from its newest saved state, which is usually the checkpoint. A replay of older writes
- *       would let an input outside the build, such as a changed setting, rewrite them.
+ *   R2  A member starts from its newest saved state, which is usually the checkpoint. A replay of older
+ *       writes would let an input outside the build, such as a changed setting, rewrite them.
  *   R3  If a majority of the voters stands by with one build, the leader closes the release, and then appends
  *       no command. The old build runs up to the closing entry, and saves a checkpoint.
  *       A release that still runs is closed only after one of its members has shown that it can save.
