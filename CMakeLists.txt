@@ -15,7 +15,7 @@ list(JOIN fl_version . fl_version)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS include/fairlead/raft.h)
 project(fairlead VERSION ${fl_version} DESCRIPTION "Consensus you can see, embed and trust" LANGUAGES C)
 set(FL_DATE 2027-01-08) # Of this version, for the manual's pages.
-set(FL_ABI 2) # The soname's number: rises when programs that are linked already can no longer run (docs/design/node.md#binary-compatibility).
+set(FL_ABI 1) # The soname's number: rises when programs that are linked already can no longer run (docs/design/node.md#binary-compatibility).
 
 include(GNUInstallDirs)
 
@@ -154,7 +154,7 @@ fl_floor(tls LINK PkgConfig::openssl)
 fl_floor(log LINK PkgConfig::xxhash)
 fl_floor(host LINK PkgConfig::xxhash)
 fl_floor(base LINK PkgConfig::xxhash)
-set(library_base "/(describe|faults|number|pack_format|search|shell_word|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
+set(library_base "/(describe|faults|number|pack_format|search|utf8)[^/]*$") # The files of src/base that libfairlead has. They need no other library.
 if(TARGET fl_base AND TARGET PkgConfig::cjson AND TARGET PkgConfig::libmd)
     target_link_libraries(fl_base PUBLIC PkgConfig::cjson PkgConfig::libmd)
 elseif(TARGET fl_base)
@@ -428,12 +428,6 @@ if(FL_PYTHON_INCLUDE AND TARGET fairlead_tls_static)
     set_target_properties(fairlead_python PROPERTIES PREFIX "" OUTPUT_NAME _native.abi3 C_VISIBILITY_PRESET hidden
                           LIBRARY_OUTPUT_DIRECTORY python/fairlead SKIP_BUILD_RPATH ON)
     file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/python/fairlead)
-    file(GLOB python_links ${PROJECT_BINARY_DIR}/python/fairlead/*.py)
-    foreach(link ${python_links})
-        if(NOT EXISTS ${link}) # Its source file was deleted, and a copy of the package would fail.
-            file(REMOVE ${link})
-        endif()
-    endforeach()
     foreach(file ${python_files})
         file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${file} ${PROJECT_BINARY_DIR}/${file} COPY_ON_ERROR SYMBOLIC)
     endforeach()

@@ -14,7 +14,7 @@ if(canonical_raft_FOUND)
 endif()
 
 if(TARGET fairlead_static)
-    foreach(program library replica waiting groups rollout)
+    foreach(program library replica waiting groups)
         add_executable(bench_${program} bench_${program}.c)
         target_compile_definitions(bench_${program} PRIVATE _GNU_SOURCE)
         target_link_libraries(bench_${program} PRIVATE fairlead_static)

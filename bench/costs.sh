@@ -29,7 +29,9 @@ build_last_release() {
 }
 
 add_build() { # NAME BUILD_DIRECTORY
-    link_with "$2" "$1.replica" costs_replica.c
+    trials=-DLACKS_TRIALS
+    ! grep -q trial_only_reports "$(source_of "$2")/include/fairlead/replica.h" || trials=
+    link_with "$2" "$1.replica" costs_replica.c $trials
     ln -sfn "$(realpath "$2")/python" "$work/$1.python"
     cp "$2/fairlead" "$work/$1.fairlead"
     [ "$("$tools/build-commit" "$2")" = "$("$tools/build-commit" "$tree")" ] ||

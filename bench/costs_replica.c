@@ -57,7 +57,9 @@ int main(int count, char **words)
     struct fl_application application = {
         .name = "costs", .apply = apply, .query = query, .save = save, .load = load};
     application.is_canonical = count == 5;
+#ifndef LACKS_TRIALS
     options.build = words[4];
+#endif
     check(fl_replica_open(&replica, &options, &application, &report), report.text);
     write_commands(replica, strtol(words[3], NULL, 10));
     CALLGRIND_ZERO_STATS;

@@ -677,7 +677,6 @@ export const zh = {
   'event.successor': '得知本集群已有一个由 recover 产生的后继集群',
   'event.predecessor': '发现 {3} 所在的旧集群仍有领导者：两个集群同时在服务',
   'event.outvoted': '条目 {0} 之后的数据与多数节点不同：已隔离',
-  'event.disputed': '截至条目 {0} 的数据与其他节点不同，且没有多数可以裁定：已隔离',
   'event.diverged': '条目 {0} 之后的数据与 {3} 不同：两者至少有一个是错的',
   'event.opened': '启动，任期 {2}，最后条目为 {0}',
   'event.torn': '截去了日志末尾未写完的部分，剩到条目 {0}',

@@ -204,7 +204,7 @@ groups:
       # It leaves out the faults of an ordinary start, removal or rollout, and nodes for which FairleadNodeDamaged fires.
       - alert: FairleadNodeFault
         expr: >-
-          15 * sum_over_time(fairlead_fault{fault!~"loading|catching_up|standing_by|removed|passed_over"}[30m:15s]) >= 180
+          15 * sum_over_time(fairlead_fault{fault!~"loading|catching_up|on_trial|standing_by|removed|passed_over"}[30m:15s]) >= 180
           unless on (job, instance) fairlead_damaged == 1
         labels: {severity: warning}
         annotations:

@@ -9,7 +9,6 @@ import sys
 from typing import Any
 
 from . import TLS, Error, Replica
-from ._build_command import print_build
 
 # The options of Replica that may be left out: the type of the value, its name, and the help.
 OPTIONS = {
@@ -23,7 +22,7 @@ OPTIONS = {
     "application": (str, "NAME", "the application's name, if not that of the class"),
     "version": (int, "N", "the application's version"),
     "release": (str, "NAME", "this release's name; a member with another name stands by until a majority has it"),
-    "build": (str, "TEXT", "replaces the source's hash, and claims that programs with this text have one logic"),
+    "build": (str, "TEXT", "identifies the code, such as by its commit, in place of the hash of its source"),
     "election_timeout": (float, "SECONDS", "the time without a leader before an election"),
     "bootstrap_delay": (float, "SECONDS", "how long all members must be empty before they create a cluster"),
     "open_timeout": (float, "SECONDS", "how long to wait for a directory, port or socket that is in use"),
@@ -34,8 +33,7 @@ OPTIONS = {
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser("python -m fairlead", description=__doc__, argument_default=argparse.SUPPRESS,
-                                     allow_abbrev=False, epilog="`python -m fairlead build MODULE:CLASS` prints the "
-                                     "build of a class, and starts no member.")
+                                     allow_abbrev=False)
     add = parser.add_argument
     add("target", metavar="MODULE:CLASS", help="the class, or a functools.partial with its constructor's arguments")
     add("--directory", required=True, metavar="PATH", help="this member's data directory")
@@ -48,7 +46,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--learner", action="store_true", help="joins as a learner, which does not vote")
     add("--never-polls", action="store_true", help="turns busy polling off")
     add("--no-stops-if-results-differ", dest="stops_if_results_differ", action="store_false",
-        help="only reports a write whose result differs from the one that its caller got")
+        help="only reports a failed trial, or a write that raises differently than it did for its caller")
     add("--log-level", choices=("error", "warning", "info", "debug"), default="info", help="the default is info")
     return parser
 
@@ -77,8 +75,6 @@ def _open(target: str, options: dict[str, Any]) -> Replica[Any]:
 
 
 def main() -> None:
-    if sys.argv[1:2] == ["build"]:
-        return print_build(sys.argv[2:])
     options = vars(_parser().parse_args())
     logging.basicConfig(level=options.pop("log_level").upper(), format="%(asctime)s %(levelname)s %(message)s")
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)

@@ -9,7 +9,6 @@ _BEGINS = {2: 16, 3: 17}  # The level of each format.
 # For each format. A state may hold the deepest argument, so it may be twice as deep.
 DEPTH_MAX = {1: 64, 2: _native.DEPTH_MAX // 2, 3: _native.DEPTH_MAX // 2}
 BUILT_IN = Classes()
-_AS_RESULT = _native.UNORDERED | _native.IGNORES_FUNCTIONS
 _WRAPPED = 1 << 32  # Above every version.
 
 
@@ -91,26 +90,6 @@ def encode(value: object, name: str, classes: Classes = BUILT_IN, form: int = NE
     except TypeError:
         pass
     return encode_with_checksum(value, name, classes, form).data
-
-
-def encode_result(value: object, classes: Classes, form: int) -> tuple[bytes, int]:
-    """The bytes of what a write has returned, and a checksum that is equal for equal values on all members.
-
-    The checksum leaves out all order, because a list may come from a set. It also leaves out what a save function of
-    the program returns, and a value with a cycle, whose checksum would depend on where the walk has entered it.
-    """
-    try:
-        encoded = _native.encode(value, classes, form, DEPTH_MAX[form], _AS_RESULT, [])
-    except TypeError:
-        encoded = None
-    if encoded is None:
-        encode_with_checksum(value, "its result", classes, form)  # The slow way names the culprit.
-        raise TypeError("its result has changed while it was encoded")
-    data, checksum, findings = encoded
-    if findings & _native.NEEDS_ONLY_CHECKSUM:
-        options = _AS_RESULT | _native.ONLY_CHECKSUM
-        _, checksum, findings = _native.encode(value, classes, form, DEPTH_MAX[form], options, []) or encoded
-    return data, 0 if findings & _native.HAS_CYCLES else checksum
 
 
 def decode(data: bytes, classes: Classes = BUILT_IN) -> Any:

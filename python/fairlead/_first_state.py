@@ -3,8 +3,6 @@
 A restart replays the log. If __init__() or its arguments have changed meanwhile, that replay would give old writes
 another effect. So it begins from the recorded values. A cluster that begins at level 18 needs no such file until an
 attribute is added: see _initial_values.py.
-
-With an empty file, an operator says that the values which __init__() sets now are those of the old writes.
 """
 import os
 import threading
@@ -30,16 +28,12 @@ class FirstState:
         self._path = directory / "python-first-state"
         self._recorded = b""
         self._is_damaged = False  # The file cannot be loaded, and must stay for its repair.
-        self.is_empty = False
         self.data, own_checksum = state.save(NEWEST), state.checksum  # A snapshot of the state that it leaves.
         self.warning = ""
         self.differing: list[str] = []  # The attributes for which __init__() now sets other values than the file has.
         own = self.data
         try:
             recorded = self._path.read_bytes()
-            self.is_empty = not recorded
-            if self.is_empty:
-                return
             state.load(recorded)
             data = state.save(NEWEST)
             if state.checksum != own_checksum:

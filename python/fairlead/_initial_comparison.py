@@ -1,7 +1,7 @@
 """Compares the values that two snapshots of an initial state have for some attributes.
 
-The values are equal if their stored views are equal, or if their objects are. The objects matter where a save function
-returns other bytes in each process, and where only __getstate__() has changed.
+As in _proofs.py, the values are equal if their stored views are equal, or if their objects are. The objects matter
+where a save function returns other bytes in each process, and where only __getstate__() has changed.
 """
 from collections.abc import Collection
 from typing import NamedTuple

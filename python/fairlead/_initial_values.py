@@ -12,8 +12,6 @@ members. _initial_sender.py puts that command before the first write or timer th
     I4  An unlogged attribute is *old* if a write below level 18 may have used it. Only an *original* member knows its
         value: a member that has the file. So only an original member's command counts for an old attribute, and an
         original member keeps its own value. A directory of a release without level 18 gets the file when it opens.
-        Another member that has replayed such a write *guesses* until that command. Meanwhile it serves nothing, saves
-        no file, runs no new timer, and takes no side in a comparison of results or states.
     I5  A member *keeps* the logged values of attributes that its class lacks, whether it has got them from a command or
         from a snapshot. So a later build with such an attribute gets the same value from any snapshot as from a replay.
     I6  A logged value does not count for a build that lacks one of its classes. That build uses the name for another
@@ -63,7 +61,6 @@ class InitialValues:
         self._file: FirstState | None = None
         self._corrected = Names()  # `_first` has got their values from the log, by I2.
         self._reported = Names()  # A warning has named these attributes.
-        self._compared = Names()  # A snapshot has had their initial values, which were compared with this member's.
         self.size_max = len(self._first)  # Larger initial values cannot be logged.
         self.on_change: Callable[[], None] = lambda: None  # The sender may have to act.
         self._begin(unlogged=state.initial_names, old=Names(), replaceable=state.initial_names, kept=[])
@@ -78,7 +75,9 @@ class InitialValues:
         self._loaded_values = self._state.save_parts(replaceable) if replaceable else b""
         self._state.note_initial(replaceable)
         self._kept = kept
+        self._began_empty = replaceable == self._state.initial_names
         self._has_write = False
+        self._has_command = False
         self.written_level = NO_LEVEL  # A write at another level must call note_write().
         self.is_timer_waiting = False
 
@@ -86,7 +85,7 @@ class InitialValues:
         """Before the replica opens. Returns the warnings to log once it has. With `is_original`, it writes the file."""
         self._file = FirstState(directory, self._state)
         self._first, self.size_max = self._file.data, size_max
-        if is_original or self._file.is_empty:
+        if is_original:
             self._file.record(self._first, self._log.warning)
         names = self._state.initial_names
         self._begin(unlogged=names, old=Names(), replaceable=names, kept=[])
@@ -125,8 +124,6 @@ class InitialValues:
 
     def holds_timer(self) -> bool:
         """The library asks while the state has a deadline. A timer must not come before the command."""
-        if self.is_guessing:
-            return True
         if not self.can_send:
             return False
         if not self.is_timer_waiting:
@@ -137,9 +134,9 @@ class InitialValues:
     # Writes
 
     @property
-    def is_guessing(self) -> bool:
-        """I4. This member has applied old writes with its own values, as after joining. The log may correct these."""
-        return not self._old.isdisjoint(self._replaceable) and self._file is not None and not self.is_original
+    def _has_guessed(self) -> bool:
+        """This member has applied old writes with its own values, as after joining. The log may yet correct these."""
+        return self._file is not None and not self.is_original and bool(self._old & self._replaceable)
 
     def _record(self) -> None:
         """I3. A guess is not recorded, because the file would make this member an original member."""
@@ -155,10 +152,16 @@ class InitialValues:
             self._record()
             self.on_change()
 
+    @property
+    def has_only_command(self) -> bool:
+        """The library counts the command as a write. But it has tried none of the logic that made the loaded state."""
+        return self._has_command and not self._has_write and not self._began_empty
+
     # The command
 
     def apply(self, snapshot: bytes, stored_names: list[str], is_of_original: bool) -> None:
         """Raises MustStop."""
+        self._has_command = True
         names = self._state.own_names(stored_names) & self.unlogged
         if not is_of_original:
             names -= self._old  # I4
@@ -239,6 +242,10 @@ class InitialValues:
 
     # Snapshots
 
+    def refuses_file(self, level: int) -> bool:
+        """A file would preserve a guess beyond the original member's command, and this member could pass it on."""
+        return level < LEVEL and self._has_guessed
+
     def before_save(self, level: int) -> None:
         # A class without the attribute may drop an initial value. Below level 18 it would not keep that value by I5.
         self._state.lists_taken_values = level >= LEVEL
@@ -256,13 +263,6 @@ class InitialValues:
         return self._state.initial_names.intersection(
             name for name, stored_name in self._state.loaded_names.items() if stored_name in stored_names)
 
-    def _compare_unchanged(self, names: Names) -> None:
-        """A snapshot shows the initial value of an attribute only while no write has changed that attribute."""
-        if names:
-            self._compared |= names
-            comparison = compare(self._state, (self._state.save_parts(names), self._first), names)
-            self._report_kept_values(comparison.differing)
-
     def after_load(self) -> None:
         state = self._state
         added = state.added_names
@@ -277,7 +277,6 @@ class InitialValues:
         replaceable = added | unwritten | (others & state.unchanged_names)
         if corrected := replaceable & self._corrected:
             state.take_parts(self._first, corrected)
-        self._compare_unchanged(state.unchanged_names & state.initial_names - replaceable - self._compared)
         still_kept: Kept = []
         for stored_names, snapshot in kept:
             if names := self._without_unknown_classes(snapshot, state.own_names(stored_names) & added & unlogged):

@@ -1,7 +1,7 @@
 """Compares the states of two members in memory.
 
 Real members compare only their checksums. But what a checksum leaves out, such as the objects within a cycle, can
-decide a later write that the test does not make. So this module also compares fingerprints.
+decide a later write that the test does not make. So this module also compares fingerprints, as a trial does.
 
 A test of a correct program must pass. So a difference is a fault only if it is certain, and if it is more than the
 order of a dict: a program may fill a dict from a set, and never look at that order.

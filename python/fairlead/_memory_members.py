@@ -31,11 +31,9 @@ def _bytes_of(result: Result) -> bytes | None:
     return result[0] if isinstance(result, tuple) else result
 
 
-def _summary_of(result: Result) -> str | None:
-    """The part of a write's result that real members compare. None: they compare nothing."""
-    if not isinstance(result, tuple):
-        return "it returned None"
-    return result[1] and result[1].partition(":")[0]
+def _summary_of(result: Result) -> str:
+    """The part of a write's result that real members compare."""
+    return result[1].partition(":")[0] if isinstance(result, tuple) else "it returned"
 
 
 class Members:
@@ -100,7 +98,7 @@ class Members:
                 raise AssertionError(f"a member would stop, because {outcome}")
             results += outcome
         self._compare_states()
-        if len(summaries := set(filter(None, map(_summary_of, results)))) > 1:
+        if len(summaries := set(map(_summary_of, results))) > 1:
             raise AssertionError("a member would stop, because a write has different outcomes on the members: " +
                                  ", and ".join(sorted(summaries)))
         return cast(bytes, _bytes_of(results[-1]))

@@ -2,7 +2,7 @@
 
 A save function may give different results for equal objects, as pickle.dumps() and list(a_set) do, or equal results
 for different objects, if it loses data. This view has neither fault. It also does not depend on which classes the
-program has listed.
+program has listed, so it works for a state that cannot be saved, and gives the same bytes in the build that can.
 
 The bytes are only hashed, and never loaded. An object that cannot be read completely raises an exception.
 """
@@ -10,7 +10,6 @@ import collections
 import enum
 import functools
 import inspect
-import itertools
 import logging
 import types
 from collections.abc import Callable, Collection, Mapping
@@ -57,7 +56,7 @@ def _reduce(value: object) -> Any:
 
 
 def content_reader(cls: type) -> Callable[[Any], dict[str, Any]]:
-    """Returns a function that gives all that an object of this class holds, as a dict of attributes."""
+    """Returns a function that gives all that an object of this class holds, as a new dict of attributes."""
     slots = [(name, member) for base in reversed(cls.__mro__) for name, member in vars(base).items()
              if inspect.ismemberdescriptor(member) and "__slots__" in vars(base)]
     cached = cached_properties(cls)
@@ -81,14 +80,7 @@ def content_reader(cls: type) -> Callable[[Any], dict[str, Any]]:
             content["(items)"] = _reduce(value)
         return content
 
-    def read_plain(value: Any) -> dict[str, Any]:
-        """Most objects of a large state take this way, which makes no copy."""
-        attributes: dict[str, Any] = value.__dict__
-        return read(value) if "__orig_class__" in attributes or "_attrs_cached_hash" in attributes else attributes
-
-    has_only_dict = cls.__dictoffset__ and not (slots or cached or container or is_written_in_c)
-    intercepts_reads = any("__getattribute__" in vars(base) for base in cls.__mro__[:-1])
-    return read_plain if has_only_dict and not intercepts_reads else read
+    return read
 
 
 def _read_function(function: types.FunctionType) -> list[Any]:
@@ -127,25 +119,6 @@ REFERRED: dict[type, Callable[[Any], Any]] = {
 }
 
 
-def _read_sorted_list(read: Callable[[Any], dict[str, Any]], items: Any) -> dict[str, Any]:
-    """It is split into inner lists at places that depend on its history, and that none of its methods shows."""
-    return {name: list(itertools.chain.from_iterable(value)) if name in ("_lists", "_keys") else value
-            for name, value in read(items).items() if name not in ("_maxes", "_index", "_offset")}
-
-
-def _read_sorted_dict(read: Callable[[Any], dict[str, Any]], table: Any) -> dict[str, Any]:
-    """Its base knows the order of insertion, but none of its methods shows that order."""
-    return read(table) | {"(items)": [dict.__len__(table), [dict.__getitem__(table, key) for key in table]]}
-
-
-# Classes of other libraries in which equal objects differ. A subclass could show the difference, so it is not meant.
-NORMALIZED = {
-    "sortedcontainers.sortedlist.SortedList": _read_sorted_list,
-    "sortedcontainers.sortedlist.SortedKeyList": _read_sorted_list,
-    "sortedcontainers.sorteddict.SortedDict": _read_sorted_dict,
-}
-
-
 def _inspected_class(cls: type) -> StoredClass:
     if cls is StateDefaultDict:
         cls = collections.defaultdict
@@ -156,8 +129,6 @@ def _inspected_class(cls: type) -> StoredClass:
     for base, read in REFERRED.items():
         if issubclass(cls, base):
             return stored._replace(save=read, is_immutable=True)
-    if normalize := NORMALIZED.get(stored.name):
-        return stored._replace(save=functools.partial(normalize, content_reader(cls)))
     if cls.__module__ == "_thread":  # A lock holds no data.
         return stored._replace(save=lambda lock: None)
     return stored if cls is object else stored._replace(save=content_reader(cls), is_immutable=is_immutable(cls))

@@ -26,7 +26,6 @@ from ._errors import Error, MethodError, error_for
 from ._records import cause_of, class_attributes
 
 NONE = b"V" + _codec.encode(None, "")
-VALUES_LEVEL = 19  # From this level on, members also compare the values that writes return.
 ITEMS_MAX = 1 << 24  # Of an iterator, which might never end.
 # The classes that methods have raised in this process. A class within a function cannot be found by its name.
 _raised: "weakref.WeakValueDictionary[tuple[str, str], type[BaseException]]" = weakref.WeakValueDictionary()
@@ -45,14 +44,6 @@ def consume(value: object) -> object:
     return list(value) if isinstance(value, MappingView) else value  # type: ignore[call-overload]
 
 
-def _undelivered(name: str, error: Exception) -> bytes:
-    return b"N" + _codec.encode(f"{name}() has run, but {error}", "")
-
-
-def _printable(text: str) -> str:
-    return ascii(text)[1:-1]
-
-
 def of_value(name: str, value: object, classes: Classes, form: int) -> bytes:
     try:
         if type(value) is Items:
@@ -61,21 +52,7 @@ def of_value(name: str, value: object, classes: Classes, form: int) -> bytes:
     except MemoryError:
         raise
     except Exception as error:  # A function of fairlead.Stored may raise anything.
-        return _undelivered(name, error)
-
-
-def of_compared_value(name: str, value: object, classes: Classes, form: int) -> tuple[bytes, str | None]:
-    """The outcome of a write, and its summary. Logs record a hash of the summary, so its text never changes.
-
-    A value that cannot be stored has no summary: the program that repairs this must be able to replay the write.
-    """
-    try:
-        data, checksum = _codec.encode_result(value, classes, form)
-    except MemoryError:
-        raise
-    except Exception as error:
-        return _undelivered(name, error), None
-    return b"V" + data, f"{_printable(name)}() returned a value with the checksum {checksum:x}"
+        return b"N" + _codec.encode(f"{name}() has run, but {error}", "")
 
 
 def of_refusal(why: str) -> bytes:
@@ -126,7 +103,7 @@ def of_exception(error: BaseException, classes: Classes, form: int) -> bytes:
 def summarize(name: str, error: BaseException) -> str:
     """Members compare the part before the colon. It runs no code of the user's, and is printable ASCII."""
     first = next(iter(BaseException.__dict__["args"].__get__(error)), None)
-    return _printable(f"{name}() raised {type(error).__name__}") + (f": {first[:80]!a}" if type(first) is str else "")
+    return ascii(f"{name}() raised {type(error).__name__}")[1:-1] + (f": {first[:80]!a}" if type(first) is str else "")
 
 
 def _find_class(module: str, name: str) -> Any:

@@ -34,10 +34,6 @@ class ChangeCheck:
         self._call_counts = collections.Counter[str]()
         self._reported: set[str] = set()
 
-    @property
-    def has_save_changed_state(self) -> bool:
-        return SAVE in self._reported
-
     def _may_check(self, name: str) -> bool:
         return self.checks_every_call or (self.is_small and name not in self._reported)
 

@@ -16,7 +16,9 @@
  * and those of its links. That is a complete description of the graph, whichever order the members of a set
  * are taken in. To get the same order in each process, the pass takes sets last, and sorts their members by a
  * probe: a hash of a member's surroundings. Two equal probes are a tie. After a tie, equal values may have
- * different fingerprints, but different values still do not have equal ones. */
+ * different fingerprints, but different values still do not have equal ones.
+ *
+ * Fingerprints are stored with checkpoints. If this computation changes, older ones only cease to match. */
 #include "value_reader.h"
 
 #define XXH_INLINE_ALL

@@ -32,8 +32,8 @@ const struct fl__fault_row *fl__faults_why_unready(uint64_t faults)
 
 bool fl__faults_is_suspended(uint64_t faults)
 {
-    const uint64_t suspending = FL__FAULT(LOAD_FAILED) | FL__FAULT(CANNOT_APPLY) | FL__FAULT(IN_DOUBT) |
-                                FL__FAULT(GUESSING) | FL__FAULT(STANDING_BY);
+    const uint64_t suspending =
+        FL__FAULT(LOAD_FAILED) | FL__FAULT(CANNOT_APPLY) | FL__FAULT(IN_DOUBT) | FL__FAULT(STANDING_BY);
     return (faults & suspending) && !fl__faults_first(faults & ~suspending, FL__SHOW_STATE);
 }
 

@@ -44,11 +44,8 @@ FAULT(REFUSED, "refused", NO_QUORUM, FL__SERVE | FL__SHOW_STATE,
       fl__transport_is_refused(&node->transport),
       "the other members refuse it", "correct the setting that its log names, or replace the node")
 FAULT(QUARANTINED, "quarantined", DAMAGED, UNUSABLE | FL__CAMPAIGN | FL__SEND_STATE,
-      node->snapshots.quarantine.outvoted != 0,
+      fl__node_is_set_aside(node),
       "its state is outvoted", "start all members: the node fetches the majority's state by itself")
-FAULT(DISPUTED, "disputed", DAMAGED, UNUSABLE | FL__SEND_STATE,
-      node->snapshots.dispute.index != 0 && node->snapshots.quarantine.outvoted == 0,
-      "its state differs from another, and no majority decides", "start all members, and let them compare their rebuilt states. If these differ too, choose one")
 FAULT(LOG_DIFFERS, "log_differs", DAMAGED, UNUSABLE | FL__USE_LOG | FL__SEND_STATE,
       node->is_excluded,
       "its log has another history than the cluster's", "save its data, then replace the node")
@@ -58,9 +55,9 @@ FAULT(STANDING_BY, "standing_by", BEHIND, UNUSABLE | FL__CAMPAIGN,
 FAULT(IN_DOUBT, "in_doubt", BEHIND, FL__SERVE | FL__SHOW_STATE,
       node->machine_report.is_in_doubt,
       "it computes other results than callers got", "start all members, so that a comparison of their states can decide")
-FAULT(GUESSING, "guessing", BEHIND, FL__SERVE | FL__SHOW_STATE | FL__LEAD,
-      node->machine_report.is_guessing,
-      "it has replayed old writes with its own initial values", "start a member that has run those writes before, which then logs the true values")
+FAULT(OUTVOTED, "outvoted", DAMAGED, FL__LEAD | FL__CAMPAIGN | FL__SEND_STATE,
+      node->snapshots.quarantine.outvoted != 0 && !node->options.replace_outvoted_state,
+      "its state is outvoted", "let its program call fl_node_resync(), or restart it with replace_outvoted_state")
 FAULT(ENTRY_UNREADABLE, "entry_unreadable", DAMAGED, FL__LEAD,
       node->snapshots.first_hole != 0,
       "an entry of its log is damaged", "start all members: one of them may have the entry. Check its disk")
@@ -112,9 +109,9 @@ FAULT(NO_LEADER, "no_leader", BEHIND, FL__SERVE,
 FAULT(BELOW_FLOOR, "below_floor", BEHIND, FL__SERVE,
       fl__level_is_cluster_below_floor(node),
       "its cluster is below level 18, which this version needs", "if the leader runs 0.11.0, run fairlead upgrade finish; a leader of this version raises the level by itself")
-FAULT(BUILD_UNDECIDED, "build_undecided", LOADING, FL__SERVE | FL__TAKE_REQUESTS,
-      node->release.mode == FL__RELEASE_UNDECIDED,
-      "the cluster has not chosen its first build yet", "start a majority of the voters with one build")
+FAULT(ON_TRIAL, "on_trial", LOADING, FL__SERVE | FL__TAKE_REQUESTS,
+      node->release.mode == FL__RELEASE_ON_TRIAL || node->release.mode == FL__RELEASE_UNADMITTED,
+      "its build is on trial, or is not admitted yet", "wait; it replays its log, and then needs a leader")
 FAULT(LAGGING, "lagging", BEHIND, FL__SERVE | FL__LEAD,
       node->health.receiving.is_late,
       "it gets committed entries too late", "check its disk, and its link to the leader")

@@ -16,8 +16,8 @@ extern const struct fl__verb fl__verb_snapshot, fl__verb_backup_save, fl__verb_b
     fl__verb_reset_password;
 extern const struct fl__verb fl__verb_sim_fuzz, fl__verb_sim_replay, fl__verb_sim_run, fl__verb_sim_shrink,
     fl__verb_sim_explore;
-extern const struct fl__verb fl__verb_explain, fl__verb_build, fl__verb_config, fl__verb_completion,
-    fl__verb_manual, fl__verb_version, fl__verb_help;
+extern const struct fl__verb fl__verb_explain, fl__verb_config, fl__verb_completion, fl__verb_manual,
+    fl__verb_version, fl__verb_help;
 
 const struct fl__listed_verb fl__verbs[] = {
     {.verb = &fl__verb_up, .section = "Start"},
@@ -65,7 +65,6 @@ const struct fl__listed_verb fl__verbs[] = {
     {.verb = &fl__verb_sim_explore},
 
     {.verb = &fl__verb_explain, .section = "Other"},
-    {.verb = &fl__verb_build},
     {.verb = &fl__verb_config},
     {.verb = &fl__verb_completion},
     {.verb = &fl__verb_manual},

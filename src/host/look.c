@@ -262,7 +262,7 @@ static void describe_damage(const struct fl_node *node, const struct fl__fault_r
         snprintf(out, size, "entry %llu cannot be applied: %s",
                  (unsigned long long)(halt ? halt : node->applier.applied + 1), node->applier.stuck);
     else if (fault == fl__fault_row(FL__NODE_FAULT_STANDING_BY))
-        snprintf(out, size, "it stands by: %s", node->machine_report.standby_cause);
+        snprintf(out, size, "it stands by: %s", node->machine_report.verdict_detail);
     else if (fault == fl__fault_row(FL__NODE_FAULT_REFUSED))
         snprintf(out, size, "%s: %s%s", fault->cause, node->transport.refusal, node->transport.remedy);
     else if (fault == fl__fault_row(FL__NODE_FAULT_QUARANTINED))
@@ -289,7 +289,6 @@ static void fill_faults(const struct fl_node *node, struct fl_node_status *out)
     out->fatal_is_tick = halt->is_tick;
     out->skipped = node->roster.skip_count;
     out->outvoted = node->snapshots.quarantine.outvoted;
-    out->disputed = out->outvoted == 0 ? node->snapshots.dispute.index : 0;
     if (damage)
         describe_damage(node, damage, out->damage, sizeof out->damage);
 }

@@ -43,10 +43,13 @@ static bool may_write(const struct fl_node *node)
     return !is_far_behind || is_log_half_full;
 }
 
-/* Such a member fetches the snapshots of the members that run. */
 static bool ignores_marker(const struct fl_node *node)
 {
-    return node->release.mode == FL__RELEASE_STANDS_BY || node->options.is_witness;
+    if (node->release.mode == FL__RELEASE_STANDS_BY || node->options.is_witness)
+        return true; /* Such a member fetches the snapshots of the members that run. */
+    /* A trial replays old markers, whose snapshots the node has saved already. */
+    return node->release.mode == FL__RELEASE_ON_TRIAL &&
+           node->applier.applied <= fl__snapshot_files_newest(node).index;
 }
 
 static void take_regular_marker(struct fl_node *node)

@@ -18,19 +18,25 @@ static void describe_deadline(uint64_t deadline_us, char out[DEADLINE_TEXT_SIZE]
         (void)snprintf(out, DEADLINE_TEXT_SIZE, "%" PRIu64, deadline_us);
 }
 
+static bool is_guarded(const struct fl__dispatcher *dispatcher)
+{
+    const bool has_trials = dispatcher->build.id != 0 && !dispatcher->build.only_reports;
+    return has_trials && dispatcher->application.stops_if_results_differ;
+}
+
 static enum fl__stop_rule choose_stop_rule(const struct fl__dispatcher *dispatcher, uint64_t own_us,
                                            uint64_t writer)
 {
     if (own_us == FL__DEADLINE_INVALID)
         return FL__STOPS_ALWAYS; /* L3 */
-    if (dispatcher->application.results_may_vary)
+    if (!is_guarded(dispatcher))
         return FL__STOPS_NEVER; /* L5 */
-    if (writer != dispatcher->build.id)
+    if (writer != dispatcher->timer.build)
         return FL__STOPS_ALWAYS; /* The program has changed, so no majority can tell which build is right. */
     return FL__STOPS_IF_AGREED;  /* The state of the entry's writer may be the wrong one. */
 }
 
-/* The node's own report speaks only of results. */
+/* The node's own report speaks only of results, and the end of a trial may discard that report. */
 static void explain_once(struct fl__dispatcher *dispatcher, const struct fl__pack_outcome *own)
 {
     if (dispatcher->timer.has_named_difference)
@@ -38,7 +44,8 @@ static void explain_once(struct fl__dispatcher *dispatcher, const struct fl__pac
     dispatcher->timer.has_named_difference = true;
     fl__say(&dispatcher->log, FL_LOG_WARN,
             "has another deadline than the leader had at entry %" PRIu64
-            ": %s. Members may run different timers. next_timer() must depend on the state alone",
+            ": %s. Members may run different timers. next_timer() must depend on the state alone, and a "
+            "change to it needs a new name in the option `release`",
             own->index, own->summary);
 }
 

@@ -20,11 +20,12 @@
  *       compared, and a member keeps only one deadline.
  *   L3  A member stops at a difference if its own deadline is invalid. Otherwise members that leave the timer
  *       out could outvote a member that runs the timer.
- *   L4  A strict member stops at a difference if another build has written the entry, or if the member has
- *       matched that entry before. A member is *strict* unless it has results_may_vary.
+ *   L4  A guarded member stops at a difference if another build has written the entry, or if the member has
+ *       matched that entry before. In a trial, the build fails instead. A member is *guarded* if it has
+ *       stops_if_results_differ and `release` or `build`, and lacks trial_only_reports.
  *   L5  At any other difference the member follows its own deadline, and logs a warning. The difference then
  *       counts as one of results, so that the members compare their states.
- *   L6  For a member that is not strict, the warning is all if both deadlines lead to the same call of
+ *   L6  For a member that is not guarded, the warning is all if both deadlines lead to the same call of
  *       timer(), or both to none. Its state is right then. */
 #ifndef FL_REPLICA_DEADLINE_CHECK_H
 #define FL_REPLICA_DEADLINE_CHECK_H

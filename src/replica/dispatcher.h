@@ -64,7 +64,6 @@ struct fl__batch_task {
     bool is_unreadable;
     bool has_timers;
     fl_index last_void; /* See fl__batch_last_void(). */
-    fl_index cut_until; /* See fl__node_cut_until(). */
     struct fl__batch_summary summary;
 
     /* From the applier, under the lock. */
@@ -99,9 +98,10 @@ struct fl__dispatcher {
     struct fl__actor_driver *driver;
     struct fl_application application;
     struct fl__build build;
-    bool (*is_guessing)(void *state); /* The option; may be NULL. */
+    bool (*trial)(void *state, bool is_checkpoint, char *text, size_t size);
     struct fl__logger log;
     struct fl__buffer empty_state; /* What save() wrote at the start. Loading it resets the state. */
+    bool has_fingerprints;         /* That call of save() has set a fingerprint, so later calls do too. */
 
     struct fl__activity activities[FL__SAVER + 1]; /* That of the engine is not used. */
     struct fl__supervisor supervisor;
@@ -123,13 +123,12 @@ struct fl__dispatcher {
     /* The applier's. */
     struct fl__sessions sessions;
     bool is_in_done;
-    bool has_guessed; /* The last answer of is_guessing(). */
     bool lacks_state; /* load() has failed for the empty state. */
 
     /* Under the lock. */
     fl_id self; /* 0: not known yet. */
     struct fl_replica_status status;
-    char standby_text[FL__STANDBY_TEXT_SIZE]; /* See fl_replica_describe_standby(). */
+    char standby_text[640]; /* See fl_replica_describe_standby(). */
     struct fl__outbox outbox;
     struct fl__gathering gathering;
     struct fl__applier_task *first_task, *last_task;
@@ -148,8 +147,8 @@ struct fl__dispatcher {
 FL_MUST_USE int fl__dispatcher_init(struct fl__dispatcher *dispatcher, struct fl__actor_driver *driver,
                                     const struct fl_application *application, struct fl__logger log,
                                     uint64_t queue_size_max, struct fl_error_report *report);
-/* Copies the build, and passes it on to the node's options. */
-void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl__build *build,
+/* Takes the options for releases, and passes them on to the node's. */
+void fl__dispatcher_set_build(struct fl__dispatcher *dispatcher, const struct fl_replica_options *options,
                               struct fl_node_options *node);
 /* After fl__dispatcher_close(), once the applier and the saver have no work. On the engine's thread. */
 void fl__dispatcher_release(struct fl__dispatcher *dispatcher);

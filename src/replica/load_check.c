@@ -45,7 +45,7 @@ static uint64_t add_block(uint64_t hash, const uint8_t *block, size_t size)
 
 static bool is_checked(const struct fl__dispatcher *dispatcher)
 {
-    return fl__has_checksum(&dispatcher->application) && !dispatcher->application.checks_own_saves;
+    return fl__has_checksum(&dispatcher->application) && !dispatcher->has_fingerprints;
 }
 
 /* ----------------------------------------------------------------------------------------- what was saved */
@@ -67,12 +67,19 @@ void fl__load_check_note_empty_state(struct fl__dispatcher *dispatcher)
         empty->checksum = application->checksum(application->state);
 }
 
+void fl__load_check_name_program(struct fl__dispatcher *dispatcher, uint64_t executable)
+{
+    /* The low half of the id is from the option `build`, which names the code on any kind of machine. */
+    const bool has_build_option = (uint32_t)dispatcher->build.id != 0;
+    dispatcher->load_check.program = has_build_option ? dispatcher->build.id : executable;
+}
+
 void fl__load_check_make_trailer(const struct fl__dispatcher *dispatcher, const struct fl_output *output,
                                  uint64_t checksum, uint8_t out[FL__TRAILER_SIZE])
 {
     const struct fl_application *application = &dispatcher->application;
     const bool is_comparable = is_checked(dispatcher) && !output->abstains;
-    fl__store64(out, 0);
+    fl__store64(out, dispatcher->load_check.program);
     fl__store64(out + 8, is_comparable ? fl__checksum_version(application) : NOT_COMPARABLE);
     fl__store64(out + 16, application->checksum ? checksum : 0);
     fl__store32(out + 24, output->level);
@@ -186,18 +193,22 @@ static enum verdict compare(struct fl__dispatcher *dispatcher, const struct fl__
     return verdict;
 }
 
+/* Sets *is_own if this same program has saved the snapshot. */
 static enum verdict compare_with_snapshot(struct fl__dispatcher *dispatcher,
-                                          const struct fl__snapshot_reader *reader)
+                                          const struct fl__snapshot_reader *reader, bool *is_own)
 {
     const struct fl_application *application = &dispatcher->application;
     const uint8_t *trailer = reader->bytes + reader->block_size;
     const bool has_trailer = reader->trailer_size > 0;
     struct fl__saved_state saved = {.bytes_hash = reader->bytes_hash, .level = FL__LEVEL_INPUTS - 1};
+    *is_own = false;
     if (!has_trailer && !application->is_canonical)
         return VERDICT_UNKNOWN; /* The file lacks the saver's checksum. */
     if (has_trailer) {
         if (fl__load64(trailer + 8) != fl__checksum_version(application))
             return VERDICT_UNKNOWN; /* Only states of one version can be compared. */
+        const uint64_t saver = fl__load64(trailer);
+        *is_own = saver != 0 && saver == dispatcher->load_check.program;
         saved.checksum = fl__load64(trailer + 16);
         saved.level = fl__load32(trailer + 24);
     }
@@ -214,12 +225,13 @@ static enum verdict compare_with_snapshot(struct fl__dispatcher *dispatcher,
 const char *fl__load_check_snapshot(struct fl__dispatcher *dispatcher,
                                     const struct fl__snapshot_reader *reader)
 {
+    bool is_own;
     fl_assert(reader->input.left == 0);
     if (reader->held_size != reader->trailer_size)
         return "it ends before its trailer";
     if (!is_checked(dispatcher))
         return NULL;
-    const enum verdict verdict = compare_with_snapshot(dispatcher, reader);
+    const enum verdict verdict = compare_with_snapshot(dispatcher, reader, &is_own);
     if (verdict == VERDICT_EQUAL) {
         dispatcher->load_check.may_hold_old_data = false;
         return NULL;
@@ -227,7 +239,7 @@ const char *fl__load_check_snapshot(struct fl__dispatcher *dispatcher,
     if (dispatcher->load_check.may_hold_old_data) /* K4 */
         return "load() keeps old data. It must replace the whole state. Fix load(), and restart this member; "
                "its snapshot is intact";
-    if (verdict == VERDICT_DIFFERS && reader->trailer_size > 0) /* K1 */
+    if (verdict == VERDICT_DIFFERS && is_own) /* K1 */
         return "load() gives another state than was saved. Fix load(), or save() if that leaves data out. If "
                "the saved form has changed, raise `version`";
     if (verdict == VERDICT_DIFFERS) /* K2 */

@@ -1,5 +1,4 @@
 /* open.c - fl_replica_open() and fl_replica_free(): turn a replica's options into those of its node. */
-#include "replica/build.h"
 #include "replica/threads.h"
 
 #include "io/program_id.h"
@@ -61,20 +60,16 @@ static int set_options(struct fl_replica *replica)
     node->insecure = options->insecure;
     node->admin = options->admin;
     node->application = replica->dispatcher.application.name;
+    node->replace_outvoted_state = true;
     node->phrase = find_phrase;
     node->log = log_line;
     node->log_context = replica;
     replica->member_options.list = options->members;
     if (!fl__replica_crash_file_init(&replica->crashes, node))
         return FL_ENOMEM;
-    struct fl__build build;
-    const int result = fl__build_find(options, &replica->dispatcher.application, &build, &replica->report);
-    if (result != FL_OK)
-        return result;
-    fl__dispatcher_set_build(&replica->dispatcher, &build, node);
-    replica->dispatcher.timer.holds_timer = options->holds_timer;
-    replica->dispatcher.is_guessing = options->is_guessing;
+    fl__dispatcher_set_build(&replica->dispatcher, options, node);
     node->program_id += fl__program_libraries_id(); /* The callbacks, or what they call, may be in one. */
+    fl__load_check_name_program(&replica->dispatcher, node->program_id);
     if (options->tune)
         options->tune(options->context, node, &replica->member_options);
     if (node->is_witness)

@@ -85,10 +85,9 @@ void fl_output_not_yet(struct fl_output *result)
 
 void fl_pack_summarize(struct fl_pack *pack, const char *text)
 {
-    fl_require(pack, "`pack` must not be NULL");
+    fl_require(pack && text, "`pack` and `text` must not be NULL");
     pack->is_summarized = true;
-    pack->is_incomparable |= !text;
-    if (!text || text[0] == '\0')
+    if (text[0] == '\0')
         return;
     pack->summary_hash =
         XXH3_64bits_withSeed(text, strcspn(text, ":"), pack->summary_hash + pack->result_count);

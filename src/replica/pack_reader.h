@@ -18,7 +18,7 @@ struct fl_pack {
     struct fl__activity *activity; /* May be NULL. */
     uint64_t place, result_count;
     uint64_t waiting_count; /* Rises with each "not yet". */
-    bool is_read, is_summarized, is_incomparable;
+    bool is_read, is_summarized;
     uint64_t summary_hash;
     char summary[FL__RESULT_SUMMARY_SIZE]; /* The first text of fl_pack_summarize(). */
     char failure[FL__PACK_FAILURE_SIZE];   /* From fl_pack_fail(); empty: the pack has not failed. */

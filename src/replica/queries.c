@@ -233,7 +233,7 @@ void fl__queries_note_confirmed(struct fl__dispatcher *dispatcher, const struct 
 static bool has_checked_results(const struct fl__dispatcher *dispatcher)
 {
     const struct fl_node *node = dispatcher->node;
-    if (dispatcher->application.results_may_vary)
+    if (!dispatcher->application.stops_if_results_differ)
         return true;
     if (dispatcher->difference.index != 0)
         return false; /* The node has not heard of this difference yet. */
@@ -249,7 +249,7 @@ static bool is_visible(const struct fl__dispatcher *dispatcher, const struct fl_
     const int error = dispatcher->outbox.node_error;
     if (error != FL_OK && error != FL_EUNAVAILABLE)
         return false; /* The member is damaged or removed. The lack of a leader would not matter. */
-    if (!fl__node_is_sure(node) || dispatcher->loading)
+    if (!fl__node_has_real_state(node) || dispatcher->loading)
         return false;
     if (status->is_asking || status->succession == FL_SUCCESSION_STOPPED)
         return false; /* A recovered cluster may have taken the place of this one. */
@@ -311,6 +311,7 @@ void fl__queries_check(const struct fl__dispatcher *dispatcher)
     fl_assert(error == FL_OK || error == FL_EUNAVAILABLE);
     fl_assert(dispatcher->queries.least_applied != 0);
     fl_assert(!dispatcher->loading);
-    if (!dispatcher->application.results_may_vary)
+    fl_assert(!fl__node_is_on_trial(dispatcher->node));
+    if (dispatcher->application.stops_if_results_differ)
         fl_assert(dispatcher->difference.index == 0);
 }

@@ -4,49 +4,31 @@
 #include <string.h>
 #include <xxhash.h>
 
-static uint32_t find_digest(const struct fl_pack *pack)
-{
-    const struct fl__buffer *results = &pack->results.bytes;
-    if (pack->is_incomparable)
-        return FL__DIGEST_UNKNOWN;
-    if (pack->is_summarized)
-        return (uint32_t)pack->summary_hash | FL__DIGEST_IS_KNOWN | FL__DIGEST_OF_SUMMARIES;
-    if (results->size == 0)
-        return FL__DIGEST_UNKNOWN; /* The results did not fit in memory. */
-    return ((uint32_t)XXH3_64bits(results->data, results->size) & ~FL__DIGEST_FLAGS) | FL__DIGEST_IS_KNOWN;
-}
-
-void fl__result_check_digest(struct fl__result_check *check, const struct fl_pack *pack, fl_index index,
+void fl__result_check_digest(const struct fl__result_check *check, const struct fl_pack *pack, fl_index index,
                              struct fl__pack_outcome *out)
 {
-    const uint32_t digest = find_digest(pack);
-    const bool is_void = index <= check->last_void; /* C4 */
+    const struct fl__buffer *results = &pack->results.bytes;
     out->index = index;
-    out->digest = is_void ? FL__DIGEST_UNKNOWN : digest;
     memcpy(out->summary, pack->summary, sizeof out->summary);
-    if (index <= check->cut_until || index <= check->agreement.accepted) { /* C5 */
-        out->rerun_digest = digest;
-        check->rerun.entries++;
-    }
-}
-
-/* C1 */
-static bool are_comparable(uint32_t one, uint32_t other)
-{
-    const bool are_both_known = (one & other & FL__DIGEST_IS_KNOWN) != 0;
-    const bool have_same_kind = ((one ^ other) & FL__DIGEST_OF_SUMMARIES) == 0;
-    return are_both_known && have_same_kind;
+    const bool is_void = index <= check->last_void; /* C4 */
+    const bool has_lost_results =
+        !pack->is_summarized && results->size == 0; /* They did not fit in memory. */
+    if (is_void || has_lost_results)
+        out->digest = FL__DIGEST_UNKNOWN;
+    else if (pack->is_summarized)
+        out->digest = (uint32_t)pack->summary_hash | FL__DIGEST_IS_KNOWN | FL__DIGEST_OF_SUMMARIES;
+    else
+        out->digest =
+            ((uint32_t)XXH3_64bits(results->data, results->size) & ~FL__DIGEST_FLAGS) | FL__DIGEST_IS_KNOWN;
 }
 
 void fl__result_check_compare(struct fl__result_check *check, const struct fl__pack_outcome *own,
                               uint32_t recorded, fl_index noticed, fl_index agreed, bool is_strict)
 {
-    if (are_comparable(own->rerun_digest, recorded)) { /* C5 */
-        check->rerun.recorded++;
-        check->rerun.changed += own->rerun_digest != recorded;
-    }
-    if (!are_comparable(own->digest, recorded))
-        return;
+    const bool are_both_known = (own->digest & recorded & FL__DIGEST_IS_KNOWN) != 0;
+    const bool have_same_kind = ((own->digest ^ recorded) & FL__DIGEST_OF_SUMMARIES) == 0;
+    if (!are_both_known || !have_same_kind)
+        return; /* C1 */
     if (own->digest == recorded)
         fl__result_check_note_match(check, noticed);
     else

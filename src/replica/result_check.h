@@ -6,11 +6,10 @@
  * live member, a lagging one, a new one and a replay. A snapshot has the digests that are not yet compared.
  *
  *   C1  Missing information is no difference: a digest of 0, or two digests of different kinds.
- *   C2  A member that has matched a digest once, and now differs from it, no longer computes what it did.
- *       Unless the application has results_may_vary, the member applies nothing more.
+ *   C2  A member that has matched a digest once, and now differs from it, no longer computes what it did. If
+ *       the application has stops_if_results_differ, the member applies nothing more.
  *   C3  Any other difference is reported to the node, which decides: host/integrity/result_mismatch.h.
- *   C4  Results that a skip has changed are not compared. Accepted results stop no member.
- *   C5  The member counts the entries that an operator lets it run again, and their differences. */
+ *   C4  Results that a skip has changed are not compared. Accepted results stop no member. */
 #ifndef FL_REPLICA_RESULT_CHECK_H
 #define FL_REPLICA_RESULT_CHECK_H
 
@@ -27,15 +26,12 @@
 struct fl__pack_outcome {
     fl_index index;
     uint32_t digest;
-    uint32_t rerun_digest; /* C5: the digest of such an entry, even if C4 hides it. No snapshot has it. */
     char summary[FL__RESULT_SUMMARY_SIZE];
 };
 
 struct fl__result_check {
     struct fl__agreement agreement;
-    fl_index last_void;           /* A skip may have changed the results up to this entry. */
-    fl_index cut_until;           /* See fl__node_cut_until(). */
-    struct fl__rerun_count rerun; /* C5 */
+    fl_index last_void; /* A skip may have changed the results up to this entry. */
     /* The first difference since the caller has zeroed this field, or the first that stops the member. */
     struct fl__difference difference;
 };
@@ -44,7 +40,7 @@ struct fl__result_check {
 enum fl__stop_rule { FL__STOPS_NEVER, FL__STOPS_IF_AGREED /* C2 */, FL__STOPS_ALWAYS };
 
 /* After fl__pack_run(), for the pack in the entry `index`. */
-void fl__result_check_digest(struct fl__result_check *check, const struct fl_pack *pack, fl_index index,
+void fl__result_check_digest(const struct fl__result_check *check, const struct fl_pack *pack, fl_index index,
                              struct fl__pack_outcome *out);
 /* Compares an outcome with the digest that the entry `noticed` records for it. `agreed` is the value of the
  * agreement before that entry, which may have several digests. */

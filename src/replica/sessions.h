@@ -99,11 +99,6 @@ const struct fl__session *fl__sessions_find(const struct fl__sessions *sessions,
  * size, until fl__sessions_trim(). */
 void fl__sessions_apply(struct fl__sessions *sessions, const struct fl_application *application,
                         const struct fl_entry *entry, struct fl_io_buffer bytes, fl_id self);
-/* False, with a failure: an entry with this `lowest_version` may rely on logic that the application lacks. */
-bool fl__sessions_allow_version(struct fl__sessions *sessions, const struct fl_application *application,
-                                uint32_t lowest_version);
-/* Whether the entry is so old that the log need not have all that its effect depends on. */
-bool fl__sessions_may_lack_inputs(const struct fl_entry *entry);
 /* Drops the oldest results of each session that has too many. */
 void fl__sessions_trim(struct fl__sessions *sessions);
 /* Ends the sessions of all but these members, which may raise the lowest version. */

@@ -59,6 +59,19 @@ enum fl_save_purpose fl_output_purpose(const struct fl_output *out)
     return out->purpose;
 }
 
+void fl_output_set_fingerprint(struct fl_output *out, uint64_t fingerprint)
+{
+    fl_require(out, "`out` must not be NULL");
+    out->has_fingerprint = true;
+    out->fingerprint = fingerprint;
+}
+
+uint64_t fl_output_expected_fingerprint(const struct fl_output *out)
+{
+    fl_require(out, "`out` must not be NULL");
+    return out->expected_fingerprint;
+}
+
 void fl_output_abstain(struct fl_output *out)
 {
     fl_require(out, "`out` must not be NULL");

@@ -16,10 +16,12 @@ struct fl_output {
     /* Only in save(): what the replica tells the application. */
     uint32_t level;
     enum fl_save_purpose purpose;
+    uint64_t expected_fingerprint;
 
     /* Only in save(): what the application tells the replica. */
     uint8_t gap_count;
-    bool abstains;
+    bool abstains, has_fingerprint;
+    uint64_t fingerprint;
 };
 
 struct fl_input {

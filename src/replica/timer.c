@@ -73,8 +73,6 @@ static void run_timer(struct fl__dispatcher *dispatcher, const struct fl_entry *
                        "the entry runs a timer, and this version of the program has no timer()");
         return;
     }
-    if (!fl__sessions_allow_version(sessions, application, sessions->lowest_version))
-        return;
     if (sessions->unrecorded_timer.index != 0)
         return; /* L2 in deadline_check.h. The leader appends the record, and then another timer's entry. */
     const uint64_t deadline_us = ask_deadline(dispatcher);
@@ -168,9 +166,6 @@ void fl__timer_apply(struct fl__dispatcher *dispatcher, const struct fl_batch *b
 
 static bool is_held(struct fl__dispatcher *dispatcher, uint64_t deadline_us)
 {
-    /* After a switch to a lower version, this member would stop at its own entry until it has registered. */
-    if (dispatcher->sessions.lowest_version > dispatcher->application.version)
-        return true;
     if (!dispatcher->timer.holds_timer || deadline_us == FL__NO_TIMER)
         return false;
     fl__supervisor_enter(dispatcher, FL__APPLIER, FL__CALLBACK_NEXT_TIMER);
@@ -211,12 +206,21 @@ void fl__timer_answer(struct fl__dispatcher *dispatcher, int outcome)
         outcome == FL_EUNKNOWN && dispatcher->node ? dispatcher->node->status.last : 0;
 }
 
-/* T5 */
-static bool is_suspended_by_skip(const struct fl__dispatcher *dispatcher,
-                                 const struct fl__skipped_timer *skipped)
+/* For T5: whether this member or a connected one is known to run the build. Only a member with the option
+ * `build` reports the same value that it writes into a timer's entry. */
+static bool is_running(const struct fl__dispatcher *dispatcher, uint64_t build)
 {
-    /* An entry from below level 17 names no build, so any build may have written it. */
-    return skipped->is_set && (skipped->build == 0 || skipped->build == dispatcher->build.id);
+    const struct fl__transport *transport = &dispatcher->node->transport;
+    if (build == 0)
+        return true; /* An entry from below level 17 names no build, so any build may have written it. */
+    if (build == dispatcher->timer.build)
+        return true;
+    for (uint32_t k = 0; k < transport->slot_count; k++) {
+        const struct fl__slot *slot = &transport->slots[k];
+        if (slot->used && slot->is_up && slot->replica->build == build)
+            return true;
+    }
+    return false;
 }
 
 static void report_suspension(struct fl__dispatcher *dispatcher, bool is_skipped, bool is_invalid)
@@ -242,7 +246,7 @@ static struct fl__pack_head make_timer_entry(const struct fl__dispatcher *dispat
     return (struct fl__pack_head){.kind = FL__PACK_TIMER,
                                   .has_deadline = true,
                                   .deadline_us = due->deadline_us,
-                                  .build = dispatcher->build.id,
+                                  .build = dispatcher->timer.build,
                                   .floor = due->index};
 }
 
@@ -251,7 +255,7 @@ static struct fl__pack_head make_record(const struct fl__dispatcher *dispatcher,
     return (struct fl__pack_head){.kind = FL__PACK_DEADLINE,
                                   .has_deadline = true,
                                   .deadline_us = fired.deadline_us,
-                                  .build = dispatcher->build.id,
+                                  .build = dispatcher->timer.build,
                                   .floor = fired.index};
 }
 
@@ -309,15 +313,17 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
     const struct fl__replica_timer *timer = &dispatcher->timer;
     struct fl_node *node = dispatcher->node;
     const uint64_t due_us = due->time_us;
-    const bool is_skipped = is_suspended_by_skip(dispatcher, &due->skipped);
+    const bool is_skipped = due->skipped.is_set && is_running(dispatcher, due->skipped.build);
     const bool may_propose = timer->is_ready && !timer->is_sent && is_responsible(node);
     report_suspension(dispatcher, is_skipped, due_us == FL__DEADLINE_INVALID);
     if (may_propose && due->unrecorded.index != 0) /* Also while timers are suspended, or none is due. */
         return maybe_propose(dispatcher, make_record(dispatcher, due->unrecorded));
-    if (is_skipped || due_us == FL__NO_TIMER || !may_propose)
+    if (is_skipped)
+        return PAUSE_US; /* T5. The engine polls, because another member's new build causes no notice. */
+    if (due_us == FL__NO_TIMER || !may_propose)
         return UINT64_MAX;
     if (due->is_held)
-        return UINT64_MAX; /* The awaited entry changes the state, which causes the next turn. */
+        return UINT64_MAX; /* The binding's command changes the state, which causes the next turn. */
     const fl_time_us wait_us = find_wait_us(node, due_us);
     if (wait_us > 0)
         return wait_us < WAIT_US_MAX ? wait_us : WAIT_US_MAX;
@@ -329,6 +335,9 @@ fl_time_us fl__timer_turn(struct fl__dispatcher *dispatcher, const struct fl__ti
 void fl__timer_check(const struct fl__dispatcher *dispatcher)
 {
     const struct fl__replica_timer *timer = &dispatcher->timer;
+    if (dispatcher->node->options.build) /* The simulator also runs programs that name no build. */
+        fl_assert(timer->build !=
+                  0); /* T5: an entry with the build 0 would suspend timers under any build. */
     if (timer->due.deadline_us != FL__DEADLINE_UNKNOWN)
         fl_assert(timer->due.time_us >= timer->due.deadline_us); /* T3: a pause only delays the entry. */
     if (!dispatcher->application.timer)

@@ -9,7 +9,7 @@
  *   T4  An entry with an unknown outcome is not repeated until the state has reached it. Otherwise a slow
  *       callback on the leader would cause one entry in each request time-out.
  *   T5  After a timer's entry was skipped, the leader appends no other while the deadline stays the same and
- *       the release has the build that wrote it. This rule changes the meaning of no entry.
+ *       a member is known to run the build that wrote it. This rule changes the meaning of no entry.
  *   T6  An invalid deadline counts as none, because a write may have made it invalid after the leader looked.
  *   T7  From level 18 on, the log has the leader's deadline for each timer's entry, and members compare their
  *       own deadline with it: see deadline_check.h.
@@ -41,6 +41,7 @@ struct fl__timer_due {
 };
 
 struct fl__replica_timer {
+    uint64_t build; /* For T5 and T7: the option `build`, or else the executable. It is not 0. */
     bool (*holds_timer)(void *state); /* The option; may be NULL. */
 
     /* The engine's. */

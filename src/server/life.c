@@ -287,8 +287,8 @@ static void on_event(void *context, const struct fl_node_event *event)
     struct fl_server *server = context;
     fl__saves_event(server, event);
     fl__fatal_event(server, event);
-    if (event->kind == FL_NODE_OUTVOTED || event->kind == FL_NODE_DISPUTED)
-        follow_node(server); /* Stale reads must not go on until the next round. */
+    if (event->kind == FL_NODE_OUTVOTED) /* Stale reads must not go on until the next round. */
+        follow_node(server);
 }
 
 /* ------------------------------------------------------------------------------------------------ opening */
@@ -539,6 +539,7 @@ static int open_node(struct fl_server *server, struct fl_error_report *report)
         .reading = fl__loading_read,
     };
     struct fl_node_status status;
+    server->options.node.replace_outvoted_state = true;
     const bool is_for_redis = strcmp(server->settings.application, FL_SERVER_APPLICATION) == 0;
     if ((is_for_redis &&
          fl_server_check_directory(server->io, server->options.node.directory, report) != FL_OK) ||

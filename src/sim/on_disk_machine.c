@@ -153,7 +153,7 @@ static void maybe_spoil(struct table *table)
         !fl__chance_is(&table->run->chance, table->run->flaw_chance))
         return;
     table->state.flaw = 1;
-    member->had_wrong_state = member->has_wrong_state = true;
+    member->had_wrong_state = true;
     member->life->heals_all = true; /* A member that is behind needs a good state. */
     fl_sim_tell(member->life, member->number, "gets a wrong state");
 }
@@ -173,7 +173,7 @@ static void enter(struct table *table, const struct fl_entry *entry)
 
 static void check_answer(const struct table *table)
 {
-    if (table->is_outvoted)
+    if (table->is_outvoted && table->member->life->replaces_outvoted)
         fl__life_fail(table->member->life, FL__RULE_D2, "D2: a node answers from an outvoted state");
 }
 
@@ -324,7 +324,7 @@ static int install(void *state)
         return result;
     if (table->is_outvoted)
         fl__mark(table->member->life->result, FL__MARK_OUTVOTED_REPLACED);
-    table->is_outvoted = table->member->has_wrong_state = false;
+    table->is_outvoted = false;
     table->state = table->copy;
     return FL_OK;
 }
@@ -391,8 +391,7 @@ static void on_event(void *state, const struct fl_node_event *event)
         return;
     fl__mark(life->result, FL__MARK_OUTVOTED);
     table->is_outvoted = table->state.flaw != 0;
-    /* At a start, the record may be older than the state. A choice also replaces states that are right. */
-    if (!table->is_outvoted && table->node && !life->has_chosen_state)
+    if (!table->is_outvoted && table->node) /* At a start, the record may be older than the state. */
         fl__life_fail(life, FL__RULE_R21, "R21: a node quarantines a good state");
 }
 
@@ -417,6 +416,7 @@ static void begin(void *context, struct fl_sim_life *life)
     const bool may_spoil = !life->options->lasting_faults && life->membership.every == 0;
     run->flaw_chance =
         may_spoil && fl__chance_is(chance, 800) ? (uint32_t)fl__chance_octave(chance, 20, 500) : 0;
+    life->replaces_outvoted = fl__chance_is(chance, 700);
 }
 
 static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl_machine *machine)
@@ -426,7 +426,6 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
     table->member = &life->nodes[n];
     table->io = fl_sim_io(life, n);
     load(table);
-    table->member->has_wrong_state = table->state.flaw != 0;
     *machine = (struct fl_machine){.state = table,
                                    .apply = apply,
                                    .apply_batch = table->run->has_batches ? apply_batch : NULL,

@@ -35,7 +35,7 @@ export PKG_CONFIG_LIBDIR="$scratch/pkgconfig"
 ! command -v ninja >/dev/null || export CMAKE_GENERATOR=Ninja
 
 wanted="the outcome is unknown, 1000 ms"
-files="libfairlead.so.2 shared static"
+files="libfairlead.so.1 shared static"
 for way in "FOLDER=$repository" "REPOSITORY=file://$repository"; do
     build=$scratch/${way%%=*}
     cmake -S "$here/part" -B "$build" -D"$way" -DCMAKE_BUILD_TYPE=None >"$scratch/log" 2>&1 &&
@@ -60,7 +60,7 @@ for way in "FOLDER=$repository" "REPOSITORY=file://$repository"; do
     for module in openssl libssl libcrypto; do
         cp "$openssl_modules/$module.pc" "$scratch/pkgconfig"
     done
-    files="counter libfairlead-tls.so.2 $files"
+    files="counter libfairlead-tls.so.1 $files"
 done
 "$scratch/moved/bin/counter" 2>&1 | grep -q '^usage' || fail "the installed program with TLS does not start"
 echo "the source is part of others"

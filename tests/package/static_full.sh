@@ -128,7 +128,6 @@ try_without_nodes() {
     run 0 version
     run 0 help serve
     run 0 explain FL3001
-    run 1 build $work/scenario
     run 0 completion bash
     printf '\357\273\277name = db1\r\n' >windows.conf
     run 0 serve --config windows.conf --check

@@ -98,29 +98,33 @@ async function quarantinedWithFullDisk(site) {
   assert.ok(await site.write(name));
 }
 
-async function releaseIsRolledOut(site) {
+async function replayDiffersAndIsFixed(site) {
   site.releaseName = 'v1';
   await site.found();
+  site.fault('n1', 'flip');
+  await site.restartCleanly('n1');
+  await site.finding(4059, /n1 has replayed its log to another state[^]*a new release name/);
+  site.mend('n1', 'flip');
   site.releaseName = 'v2';
   await site.restartCleanly('n1');
-  await site.finding(4058, /n1 stands by[^]*a majority of the voters has its build/, [4061]);
+  await site.finding(4058, /n1 stands by[^]*a majority of the voters has its build/);
   await site.restartCleanly('n2');
   await until('a write of the new release', () => site.write('n1'), WAITING);
   await site.restartCleanly('n3');
-  await site.healthy(4058);
+  await site.healthy(4058, 4059);
 }
 
 async function buildsDifferAndAreMadeEqual(site) {
   site.releaseName = 'v1';
-  await site.found();
   site.buildOf = (name) => `the settings of ${name}`;
-  await site.restartCleanly('n1');
-  await site.finding(4058, /n1 stands by[^]*if its code is the same[^]*to the same text/, [4061]);
-  for (const name of ['n2', 'n3']) await site.restartCleanly(name);
-  await site.finding(4061, /none has a majority[^]*n2 has v1 \w{8}[^]*to the same text/);
+  await site.found();
+  await site.finding(4061, /different builds[^]*n2 has v1 \w{8}[^]*to the same text/);
   site.buildOf = () => 'one commit';
-  for (const name of site.asked) await site.restartCleanly(name);
-  await site.healthy(4058, 4061);
+  for (const name of site.asked) {
+    await site.restartCleanly(name);
+    await site.healthy();
+  }
+  await site.healthy(4061);
 }
 
 export const situations = [
@@ -129,7 +133,7 @@ export const situations = [
   { name: 'apply() blocks', codes: [4029],
     run: (site) => blockApply(site, 4029, /waiting for the application's apply\(\)/) },
   { name: 'a quarantined member has a full disk', codes: [4020], run: quarantinedWithFullDisk },
-  { name: 'a new release is rolled out', codes: [4058], run: releaseIsRolledOut },
+  { name: 'a replay differs, and a new release follows', codes: [4058, 4059], run: replayDiffersAndIsFixed },
   { name: 'each machine has its own build', codes: [4061], run: buildsDifferAndAreMadeEqual },
   { name: 'the archiver of replicas stops', codes: [4065], run: archiverStops },
   ...FAULTS.flatMap((fault) => fault[1].map((place, k, places) =>

@@ -361,4 +361,4 @@ export const LOCAL_ROWS = {
 
 // These ask no node, and have neither --node nor --timeout.
 export const OFFLINE_VERBS = ['recover', 'backup show', 'backup restore', 'tls init', 'learn', 'sim fuzz', 'sim replay',
-  'sim run', 'sim shrink', 'sim explore', 'explain', 'build', 'config', 'version', 'help'];
+  'sim run', 'sim shrink', 'sim explore', 'explain', 'config', 'version', 'help'];

@@ -18,8 +18,7 @@ const FETCH_MS = 10000;
 
 // No fault of this run damages a disk or a state, so each of these lines and events shows a bug.
 const BAD_LINE = /fairlead: bug:|"level":"error"/;
-const BAD_EVENTS = ['damaged', 'data-loss', 'contradiction', 'diverged', 'outvoted', 'disputed', 'fatal-entry',
-  'failed'];
+const BAD_EVENTS = ['damaged', 'data-loss', 'contradiction', 'diverged', 'outvoted', 'fatal-entry', 'failed'];
 const COUNTED_LINES = {
   snapshots: /saved a (copy of the )?snapshot of entry/,
   elections: /became leader of term/,

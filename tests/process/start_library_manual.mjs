@@ -12,14 +12,14 @@ import { start, stopAll } from './start.mjs';
 import { answerTo } from './terminal.mjs';
 
 const [language, built, , base] = process.argv.slice(2);
-const KILL = 'Ctrl-\\';
+const SIGNALS = { 'Ctrl-C': 'SIGINT', 'Ctrl-\\': 'SIGQUIT' };
 
 const page = readFileSync(new URL(`../../docs/start/${language}.md`, import.meta.url), 'utf8');
 const commands = page.match(/^.* n1=127\.0\.0\.1:.*$/gm);
 const rows = [...page.matchAll(/^\| (\d) \| (The start command, then )?`(.+?)` \|(?: `(.+)`)? \|$/gm)];
 assert.equal(commands.length, 3);
 assert.equal(rows.length, page.match(/^\| \d/gm).length, 'a row of the page has an unknown form');
-assert.equal(rows.filter(([, , , typed]) => typed === KILL).length, 3, 'the page must kill each member');
+assert.equal(rows.filter(([, , , typed]) => typed in SIGNALS).length, 3, 'the page must kill each member');
 
 const directory = mkdtempSync(join(tmpdir(), 'fairlead-start-'));
 const env = { ...process.env };
@@ -43,7 +43,7 @@ try {
   for (const [row, terminal, restarts, typed, printed] of rows) {
     const at = terminal - 1;
     if (restarts) members[at] = startMember(commands[at]);
-    if (typed === KILL) assert.equal(await members[at].stop('SIGQUIT'), null, `${row} must kill the member`);
+    if (typed in SIGNALS) assert.equal(await members[at].stop(SIGNALS[typed]), null, `${row} must kill the member`);
     else assert.equal(await answerTo(members[at], typed), printed, `${row}\n${members[at].output}`);
   }
   for (const member of members.filter((one) => one.isRunning())) {

@@ -211,7 +211,7 @@ const PATHS = {
 const VERBS_WITHOUT_PATH = ['down', 'stop', 'learn', 'cli', 'bench', 'status', 'top', 'log', 'events', 'doctor',
   'member list', 'leader', 'drain', 'skip', 'backup show', 'backup verify', 'tls init', 'sim fuzz', 'sim replay',
   'sim run', 'sim shrink', 'sim explore', 'explain', 'config', 'completion', 'version', 'help',
-  'reset-password', 'watch', 'member keep', 'build'];
+  'reset-password', 'watch', 'member keep'];
 const GROUPS_WITHOUT_TYPE = ['cluster', 'connection', 'fairlead', 'generic', 'pubsub', 'scripting', 'sentinel',
   'server', 'transactions'];
 

@@ -182,15 +182,9 @@ fl_process_test(eviction_options.mjs ${fairlead} PORT 26500)
 set(previous_release 7643f628) # 0.11.0
 set(previous_program ${PROJECT_BINARY_DIR}/commits/${previous_release}/build-unoptimized/fairlead)
 fl_fixture(build/release-0.11.0 BARE COST 900 LOCKS compiler ENVIRONMENT JOBS=${jobs} COMMAND sh -c
-           "git cat-file -e $0 || exit 77 && tools/build-commit --unoptimized ${PROJECT_BINARY_DIR} $0 $*"
-           ${previous_release} fairlead fairlead_static fairlead_tls_static)
+           "git cat-file -e $0 || exit 77 && tools/build-commit --unoptimized ${PROJECT_BINARY_DIR} $0 fairlead" ${previous_release})
 fl_process_test(password_upgrade.mjs ${fairlead} ${previous_program} PORT 26600 WITH NEEDS build/release-0.11.0)
 fl_process_test(previous_release.mjs ${fairlead} ${previous_program} OWN_PORTS WITH NEEDS build/release-0.11.0 LOCKS formats.mjs)
-if(TARGET example_replica_kv)
-    add_dependencies(process-tests fairlead_static fairlead_tls_static fairlead_shared fairlead_tls_shared)
-    fl_process_test(program_build.mjs ${fairlead} ${PROJECT_BINARY_DIR})
-    fl_process_test(replica_upgrade.mjs ${fairlead} ${PROJECT_BINARY_DIR} ${previous_program} WITH NEEDS build/release-0.11.0)
-endif()
 fl_process_test(archive_contents.mjs ${faulty})
 fl_process_test(archive_disks.mjs ${fairlead} OWN_PORTS)
 if(TARGET example_queue)

@@ -13,6 +13,7 @@ import cachetools
 import sortedcontainers
 
 from fairlead import Stored
+from generated_logic import running
 
 CACHE_SIZE = 4
 
@@ -35,7 +36,7 @@ class Sequence:
         self.is_lossy = is_lossy  # The program's own save or load function loses something.
 
     def add(self, items, item):
-        items.append(item)
+        items.insert(0 if running.adds_in_front else len(items), item)
 
     def remove(self, items, item):
         items.remove(item)
@@ -53,6 +54,12 @@ class Sequence:
 
 class Ring(Sequence):
     """A deque with a maximum length."""
+
+    def add(self, items, item):
+        if running.adds_in_front:
+            items.appendleft(item)
+        else:
+            items.append(item)
 
     def touch(self, items, item):
         items.rotate()
@@ -81,7 +88,7 @@ class Tuple(Sequence):
     """The container is a list with one tuple, which each change replaces."""
 
     def add(self, items, item):
-        items[0] = (*items[0], item)
+        items[0] = (item, *items[0]) if running.adds_in_front else (*items[0], item)
 
     def remove(self, items, item):
         items[0] = tuple(other for other in items[0] if other is not item)
@@ -110,7 +117,8 @@ class Chain(Sequence):
     """A circular list with links in both directions. The container is the link without an item."""
 
     def add(self, items, item):
-        link = Link(item, items.previous, items)
+        previous = items if running.adds_in_front else items.previous
+        link = Link(item, previous, previous.next)
         link.previous.next = link.next.previous = link
 
     def remove(self, items, item):
@@ -134,7 +142,9 @@ class Mapping(Sequence):
     """The container maps names to items."""
 
     def add(self, items, item):
+        later = {name: items.pop(name) for name in list(items)} if running.adds_in_front else {}
         items[item.name] = item
+        items.update(later)
 
     def remove(self, items, item):
         del items[item.name]
@@ -165,6 +175,9 @@ class MappingFromSet(Mapping):
 
 class Cache(Mapping):
     """A cache of cachetools. Its order shows only in the item that it evicts."""
+
+    def add(self, items, item):
+        items[item.name] = item
 
     def touch(self, items, item):
         items.get(item.name)

@@ -8,9 +8,9 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-from generated_logic import INITIAL_CHANGES, build_with
+from generated_logic import CHANGES, INITIAL_CHANGES, build_with
 from generated_member import Member
-from generated_oracle import READ, Oracle, Step, random_calls
+from generated_oracle import READ, TIMER, Oracle, Step, random_calls
 from generated_programs import Shape, class_of, random_shape
 
 CALL_COUNT = 30  # In the head, and again in the tail.
@@ -24,13 +24,19 @@ class Outcome(enum.Enum):
     UNLOADABLE = "saved, and cannot be loaded"
     CANNOT_ENCODE = "refused by the encoder"
     REFUSED_RIGHTLY = "refused, and would load wrongly"
-    DOUBTED = "refused, but would load rightly"
-    REFUSED_AFTER_DAMAGE = "refused, after a save changed it"
+    REFUSED_NEEDLESSLY = "refused, but would load rightly"
+    NO_CHECKPOINT = "no checkpoint"
+    NOT_VISIBLE = "the log does not show the change"
+    PASSES = "passes"
+    PASSES_WRONGLY = "passes wrongly"
+    SWITCHES = "switches"
+    NO_VERDICT = "no verdict"
 
 
 class Result(NamedTuple):
     seed: int
     shape: Shape
+    change: str  # A key of CHANGES.
     initial_change: str  # A key of INITIAL_CHANGES.
     outcomes: dict[str, Outcome]  # By the name of the experiment.
 
@@ -46,6 +52,7 @@ class Program:
         rng = random.Random(seed)
         self.shape = random_shape(rng)
         self.cls = class_of(self.shape)
+        self.change = rng.choice(self.shape.possible_changes)
         self.initial_change = rng.choice(list(INITIAL_CHANGES))
         middle, end = 1 + CALL_COUNT, 1 + 2 * CALL_COUNT
         oracle = Oracle(self.cls)
@@ -61,7 +68,7 @@ class Program:
             return Outcome.CANNOT_ENCODE
         loader = Member(self.cls)
         loads_rightly = loader.load(unchecked) and self._answers_rightly(loader)
-        return Outcome.DOUBTED if loads_rightly else Outcome.REFUSED_RIGHTLY
+        return Outcome.REFUSED_NEEDLESSLY if loads_rightly else Outcome.REFUSED_RIGHTLY
 
     def load(self):
         """One member saves after the head, and another loads that snapshot. Both must answer as the oracle does."""
@@ -71,17 +78,36 @@ class Program:
         unchecked = saver.save_unchecked() if snapshot is None else None
         is_saver_right = is_head_right and self._answers_rightly(saver)
         if snapshot is None:
-            return self._judge_refusal(unchecked) if is_saver_right else Outcome.REFUSED_AFTER_DAMAGE
+            return self._judge_refusal(unchecked) if is_saver_right else judge(False, saver.messages)
         loader = Member(self.cls)
         if not loader.load(snapshot):
             return Outcome.UNLOADABLE
         is_loader_right = self._answers_rightly(loader)
-        # A save function that changes the state may do so only after the snapshot. No later file may keep that damage.
-        warned = [member for member in (saver, loader) if member.messages]
-        are_others_right = (is_saver_right or saver in warned) and (is_loader_right or loader in warned)
-        if warned and are_others_right and all(member.save() is None for member in warned):
-            return Outcome.REFUSED_AFTER_DAMAGE
         return judge(is_saver_right and is_loader_right, saver.messages + loader.messages)
+
+    def _is_change_visible(self):
+        """Whether the new build, on a plain instance, makes something else of the old build's log."""
+        kept = Oracle(self.cls)
+        kept.follow(self.head)
+        with build_with(CHANGES[self.change]):
+            replayed = Oracle(self.cls)
+            for step in self.head:
+                answer = replayed.answer(step)
+                if step.method == TIMER and answer != step.deadline:
+                    return True
+            return replayed.follow(self.tail) != kept.follow(self.tail)
+
+    def changed_logic(self, log, checkpoint):
+        """A new build has one change of logic. If the log shows the change, the build must not pass its trial."""
+        if not self._is_change_visible():
+            return Outcome.NOT_VISIBLE
+        with build_with(CHANGES[self.change]):
+            verdict = Outcome(Member(self.cls).try_build(log, checkpoint))
+        return Outcome.PASSES_WRONGLY if verdict is Outcome.PASSES else verdict
+
+    def harmless_edit(self, log, checkpoint):
+        """A new build behaves as the old one does, so it should pass its trial."""
+        return Outcome(Member(self.cls).try_build(log, checkpoint))
 
     def restart(self, log, directory):
         """The member restarts with other initial values, and replays its log. It must keep the old values."""
@@ -94,15 +120,19 @@ class Program:
         return self.restart(log, None)
 
 
-def run_seed(seed, only_load=False):
+def run_seed(seed):
     program = Program(seed)
     outcomes = {"load": program.load()}
-    if only_load:
-        return Result(seed, program.shape, program.initial_change, outcomes)
     with tempfile.TemporaryDirectory() as name:
         directory = Path(name)
         old = Member(program.cls, directory)
         old.follow(program.head)
+        checkpoint = old.checkpoint()
+        if checkpoint is None:
+            outcomes["change"] = outcomes["edit"] = Outcome.NO_CHECKPOINT
+        else:
+            outcomes["change"] = program.changed_logic(old.log, checkpoint)
+            outcomes["edit"] = program.harmless_edit(old.log, checkpoint)
         outcomes["restart"] = program.restart(old.log, directory)
         outcomes["join"] = program.join(old.log)
-    return Result(seed, program.shape, program.initial_change, outcomes)
+    return Result(seed, program.shape, program.change, program.initial_change, outcomes)

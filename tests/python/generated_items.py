@@ -5,6 +5,8 @@ from typing import Any
 
 import attr
 
+from generated_logic import running
+
 
 @dataclasses.dataclass(eq=False)
 class Data:
@@ -32,7 +34,7 @@ class WithPostInit(Data):
     """Its total is state, but no field."""
 
     def __post_init__(self):
-        self.total = self.price * 107
+        self.total = self.price * (100 + running.tax_percent)
 
 
 @dataclasses.dataclass(eq=False)

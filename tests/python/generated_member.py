@@ -12,6 +12,7 @@ from generated_oracle import READ, TIMER, Step
 
 LEVEL = 18
 TICKET = bytes(TICKET_SIZE)
+SAVE_TRIAL = 3  # FL_SAVE_TRIAL.
 
 
 class Member(logging.Handler):
@@ -87,3 +88,31 @@ class Member(logging.Handler):
 
     def load(self, snapshot):
         return self._machine.load(snapshot)
+
+    def checkpoint(self):
+        """What a clean stop leaves for the next build's trial: the bytes, or None for a refused save, and a number.
+
+        None: it leaves nothing."""
+        snapshot = self.save()
+        return (snapshot, self._machine.fingerprint) if snapshot or self._machine.fingerprint else None
+
+    def _has_fingerprint(self, expected):
+        is_saved = self._machine.save(LEVEL, SAVE_TRIAL, expected) is not None
+        return is_saved and self._machine.fingerprint == expected != 0
+
+    def try_build(self, log, checkpoint):
+        """Follows src/host/release/trial.c. Returns "passes", "switches" or "no verdict"."""
+        machine, (snapshot, reference_fingerprint) = self._machine, checkpoint
+        if not self.replay(log):
+            return "switches"
+        if self._has_fingerprint(reference_fingerprint):
+            return "passes"
+        replayed_fingerprint = machine.fingerprint
+        machine.trial(False)
+        if snapshot is None or not self.load(snapshot):
+            return "switches"
+        is_proven = self._has_fingerprint(replayed_fingerprint)
+        has_verdict, _ = machine.trial(True)
+        if is_proven:
+            return "passes"
+        return "switches" if has_verdict else "no verdict"

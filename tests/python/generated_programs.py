@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 import fairlead
 from generated_containers import CONTAINERS, by_name
 from generated_items import ITEMS
-from generated_logic import running
+from generated_logic import CHANGES, running
 
 GROUP_NAMES = "abc"
 
@@ -60,10 +60,10 @@ class Shape(NamedTuple):
 
     @property
     def is_lossy(self):
-        """Whether the program's own functions may lose data. Fairlead must then refuse the save."""
+        """Whether the program's own functions may lose data. Fairlead can only report such a loss."""
         if self.saving == "pickle":
             # The container's functions are never called. But within a cycle, pickle hashes an item without its name.
-            return self.may_hash_within_cycle
+            return self.item == "HashedByName" and self.may_hash_within_cycle
         if self.saving and SAVINGS[self.saving].is_lossy:
             return True
         return CONTAINERS[self.container].is_lossy
@@ -71,8 +71,16 @@ class Shape(NamedTuple):
     @property
     def may_hash_within_cycle(self):
         """Whether a key, whose hash does not come from its address, can be part of a cycle or contain one."""
+        has_hashed_key = self.item == "HashedByName" or self.container == "tuples as keys"
         is_key_in_own_group = self.refers_back and CONTAINERS[self.container].hashes_items
-        return self.item == "HashedByName" and (is_key_in_own_group or self.has_peers)
+        return has_hashed_key and (is_key_in_own_group or self.has_peers)
+
+    @property
+    def possible_changes(self):
+        """The keys of CHANGES, except for those that change code which this class never runs."""
+        is_run = {"tax": self.item == "WithPostInit", "links": self.has_peers, "timer": self.has_timer,
+                  "earlier deadline": self.has_timer, "later deadline": self.has_timer}
+        return [name for name in CHANGES if is_run.get(name, True)]
 
 
 def random_shape(rng):
@@ -123,7 +131,8 @@ def class_of(shape):
         def add(self, group, number):
             name, rank = f"item {fairlead.command().monotonic:.0f}", number // 2
             item = item_class(name=name, group=self.groups[group] if shape.refers_back else None, rank=rank,
-                              price=10 + self.fee, peers=set(), notes=self.notes[group])
+                              price=running.price + self.fee, peers=set(),
+                              notes=list(self.notes[group]) if running.copies_notes else self.notes[group])
             kind.add(self.groups[group].items, item)
             if shape.table:
                 getattr(self, shape.table)[name] = item
@@ -153,6 +162,8 @@ def class_of(shape):
             one, other = pick(self.groups[group], number), pick(self.groups[group], number // 7)
             if shape.has_peers and one:
                 one.peers.add(other)
+                if running.links_back:
+                    other.peers.add(one)
 
         @fairlead.write
         def lease(self, group, number):
@@ -173,12 +184,13 @@ def class_of(shape):
             def deadline(self):
                 if not self.lease_ends:
                     return None
-                return max(self.lease_ends)
+                choose = max if running.waits_for_last_lease else min
+                return choose(self.lease_ends) + running.grace_seconds
 
             @fairlead.timer
             def end_leases(self):
                 remaining = [end for end in self.lease_ends if end > fairlead.command().monotonic]
-                self.fines += len(self.lease_ends) - len(remaining)
+                self.fines += running.fine * (len(self.lease_ends) - len(remaining))
                 self.lease_ends = remaining
 
         if shape.saving:

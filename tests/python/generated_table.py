@@ -10,7 +10,7 @@ from generated_experiments import Outcome, run_seed
 
 def describe(result):
     outcomes = "; ".join(f"{experiment}: {outcome.value}" for experiment, outcome in result.outcomes.items())
-    return f"seed {result.seed}: {result.shape}, changes {result.initial_change!r}: {outcomes}"
+    return f"seed {result.seed}: {result.shape}, changes {result.change!r} and {result.initial_change!r}: {outcomes}"
 
 
 def table_of(results):
@@ -31,12 +31,10 @@ def main():
     parser.add_argument("first_seed", type=int)
     parser.add_argument("count", type=int)
     parser.add_argument("--each", action="store_true", help="also print each program, with its outcomes")
-    parser.add_argument("--only-load", action="store_true", help="run only the experiment `load`, which is quicker")
     options = parser.parse_args()
     if options.count < 1:
         parser.error("count must be at least 1")
-    seeds = range(options.first_seed, options.first_seed + options.count)
-    results = [run_seed(seed, options.only_load) for seed in seeds]
+    results = [run_seed(seed) for seed in range(options.first_seed, options.first_seed + options.count)]
     if options.each:
         print("\n".join(map(describe, results)))
     print(table_of(results))

@@ -107,6 +107,10 @@ class Shops(dict[int, ShopMember]):
     def status(self, n: int) -> dict[str, Any]:
         return next((node for node in status(self.admin(n)).get("nodes", []) if node["name"] == f"n{n}"), {})
 
+    def verdict(self, n: int) -> str:
+        self.wait(self[n].passes_probe)
+        return self.wait(lambda: self.status(n).get("verdict"))
+
     def checkpoint(self, n: int) -> Path:
         return self.directory / f"n{n}" / "fairlead-checkpoint"
 

@@ -49,11 +49,6 @@ def take_snapshot(admin):
     program("snapshot", "--node", admin)
 
 
-def force_replay(tmp_path):
-    """The member of the fixture open_one would start from its checkpoint."""
-    (tmp_path / "data/fairlead-checkpoint").unlink(missing_ok=True)
-
-
 def status(admin):
     return json.loads(program("status", "--node", admin, "-o", "json", check=False) or "{}")
 
@@ -67,6 +62,11 @@ class Machine(_machine.Machine):
 
     def save(self):
         return super().save(self.level)
+
+    def has_fingerprint(self, expected):
+        """Saves as a trial does."""
+        assert super().save(self.level, _machine.Purpose.TRIAL, expected) is not None
+        return self.fingerprint == expected != 0
 
     def write(self, name, *args, seed=1):
         [result] = self.apply([(_codec.encode_call(name, 1, args, {}, self.classes), seed)],

@@ -1,11 +1,10 @@
-"""What a build depends on, the command that prints it, and calls between members whose records have other fields."""
+"""What a build depends on, what its trial reports, and calls between members whose records have other fields."""
 import asyncio
 import collections
 import dataclasses
 import decimal
 import enum
 import os
-import re
 import subprocess
 import sys
 
@@ -18,7 +17,7 @@ from fairlead._build import build_of
 from fairlead._field_notes import UsedClasses
 from support import QUICK, Machine, take_snapshot, wait_for
 from test_classes import holder, module, record
-from test_state import with_attributes
+from test_state import after, converting, versioned, with_attributes
 
 PORT = 24290
 FILES = {
@@ -69,49 +68,29 @@ def test_without_source_the_methods_are_the_build():
     assert one == same != other
 
 
-SCRIPT = """
-from __future__ import annotations
-import dataclasses, logging, sys, fairlead
-from shop import prices
-@dataclasses.dataclass
-class Till:
-    cash: int = prices.A
-    @fairlead.read
-    def count(self): return self.cash
-logging.basicConfig(level="INFO")
-with fairlead.Replica(Till, "data", "n1", sys.argv[1], build=sys.argv[2], bootstrap_delay=0.05) as till:
-    till.count()
-"""
+def trial(replayed, checkpoint):
+    """As with a checkpoint whose stamp has no fingerprint."""
+    assert not replayed.has_fingerprint(0)
+    expected = replayed.fingerprint
+    assert replayed.trial(False)[0] and replayed.load(checkpoint)
+    is_proven, verdict = replayed.has_fingerprint(expected), replayed.trial(True)
+    assert is_proven == (verdict == (True, ""))
+    return verdict
 
 
-def print_build(directory, *words):
-    done = subprocess.run([sys.executable, "-m", "fairlead", "build", *words], cwd=directory, text=True,
-                          capture_output=True, env=os.environ | {"PYTHONPATH": os.path.dirname(fairlead.__path__[0])})
-    return done.stderr if done.returncode else done.stdout.strip()
+@pytest.mark.parametrize("body", [{}, {"__getstate__": lambda self: vars(self),
+                                       "__setstate__": lambda self, state: vars(self).update(state)}])
+@pytest.mark.parametrize("code, text", [("self.a = 1", ""), ("self.a = 2", "the attribute a differs"),
+                                        ("self.c = 0", "the attributes a, c differ")])
+def test_a_trial_names_the_attributes_that_differ(body, code, text):
+    cls = with_attributes({"a": 0, "b": 0}, **body)
+    assert trial(after(cls, code), after(cls, "self.a = 1").save()) == (True, text)
 
 
-@pytest.mark.parametrize("build", ["", "fixed"])
-def test_the_command_prints_the_build_that_a_member_logs_and_starts_none(tmp_path, build):
-    write_files(code := tmp_path / "code")
-    (code / "till.py").write_text(SCRIPT)
-    options = ["--build", build] if build else []
-    printed = print_build(tmp_path, "code/till.py:Till", *options)
-    assert re.fullmatch("[0-9a-f]{8}", printed) and print_build(code, "till:Till", *options) == printed
-    assert not list(tmp_path.rglob("data"))
-    member = subprocess.run([sys.executable, code / "till.py", f"n1=127.0.0.1:{PORT}", build], cwd=tmp_path, text=True,
-                            capture_output=True, check=True,
-                            env=os.environ | {"PYTHONPATH": os.path.dirname(fairlead.__path__[0])})
-    assert f"has the build {printed}" in member.stderr
-
-
-@pytest.mark.parametrize("target, text", [
-    ("till.py:Missing", "no attribute 'Missing'"), ("missing.py:Till", "No such file"), ("till", "not of the form"),
-    ("missing:Till", "has that module"), ("till:prices", "neither a class"), ("user.py:Till", "opens a Replica")])
-def test_the_command_says_why_it_finds_no_build(tmp_path, target, text):
-    write_files(tmp_path)
-    (tmp_path / "till.py").write_text(SCRIPT)
-    (tmp_path / "user.py").write_text("from till import Till")
-    assert text in print_build(tmp_path, target) and not (tmp_path / "data").exists()
+def test_the_repair_of_a_lossy_getstate_gets_no_verdict():
+    lossy, repaired = (after(cls, "self.data[1] = 1") for cls in (converting(lambda self: []),
+                                                                  versioned(lambda self: self.data, 2)))
+    assert trial(repaired, lossy.save()) == (False, "the form of __getstate__() has changed")
 
 
 def apply(machine, caller, *args, code="self.data.extend(args)", index=7):
@@ -137,8 +116,7 @@ def test_an_older_member_reads_the_old_name_and_omits_a_default(caplog, old, new
         apply(machine, newer, job, job)
     first, second = older.state.instance.data
     assert first is second and first == old(job.name, old("inner", "ada")) and not hasattr(first, "rank")
-    assert newer.load(older.save()) and newer.state.instance.data == [job, job]
-    assert newer.gap_count == 0 and not caplog.text
+    assert trial(newer, older.save()) == (True, "") and newer.gap_count == 0 and not caplog.text
     assert "do not fit" in apply(older, newer, job, LOW)
     older.level = 16
     assert "do not fit" in apply(older, newer, job)
@@ -168,7 +146,7 @@ def test_the_socket_refuses_notes_that_a_member_could_not_read():
         machine.check_call(_codec.encode(call, "", form=1), False)
 
 
-def test_a_value_in_a_lacking_field_is_logged_once_and_leaves_a_gap(caplog):
+def test_a_value_in_a_lacking_field_is_logged_once_and_causes_no_verdict(caplog):
     old, new = record("name"), record("name", ("rank", 0))
     older, newer, upgraded = (Machine(holder(cls)) for cls in (old, new, new))
     for machine in (older, older, newer, newer):
@@ -178,7 +156,13 @@ def test_a_value_in_a_lacking_field_is_logged_once_and_leaves_a_gap(caplog):
     for machine in (older, newer, upgraded):
         apply(machine, newer, code="self.data.append(dataclasses.replace(self.data[0]))", index=8)
     assert [machine.gap_count for machine in (older, newer, upgraded)] == [0, 0, 1]
-    assert upgraded.load(newer.save()) and upgraded.gap_count == 0
+    complete = newer.save()
+    for machine in (newer, upgraded):
+        assert trial(machine, older.save()) == (False, "an earlier build has applied calls without the field Job.rank")
+    checkpoint = upgraded.save()
+    apply(upgraded, newer, "changed logic", index=9)
+    assert trial(upgraded, checkpoint) == (True, "the attribute data differs")
+    assert upgraded.load(complete) and upgraded.gap_count == 0
 
 
 JOBS = """
@@ -230,7 +214,7 @@ def test_a_standby_tells_its_callers_why(restart, tmp_path, caplog):
     jobs, client = restart(1, new, socket=tmp_path / "s", build="2"), fairlead.connect(new.Jobs, tmp_path / "s")
     wait_for(lambda: fairlead.status(client, None).is_standing_by)
     for call in (jobs.all.with_timeout(0.1), lambda: asyncio.run(jobs.all.with_timeout(0.1).aio())):
-        with pytest.raises(fairlead.RefusedError, match="stands by: the cluster runs another build.*majority"):
+        with pytest.raises(fairlead.RefusedError, match="stands by: the attribute number differs.*majority"):
             call()
     restart(2, module(JOBS.format("", "self.number -= -1")), build="2")  # The option replaces its other source.
     assert client.all() == ([new.Job("a")], 0) and not fairlead.status(client, None).is_standing_by
@@ -240,11 +224,13 @@ def test_a_standby_tells_its_callers_why(restart, tmp_path, caplog):
 def test_a_majority_that_lacked_a_field_copies_the_member_that_had_it(restart, caplog):
     old, new = (module(JOBS.format(field, code)) for field, code in [("", ""), ("rank: int = 0", "id(0)")])
     caplog.set_level("INFO")
-    jobs = {n: restart(n, new if n == 1 else old, build="fixed") for n in (1, 2, 3)}
+    jobs = {n: restart(n, new if n == 1 else old) for n in (1, 2, 3)}
+    for proxy in jobs.values():
+        proxy.all()  # Both builds are admitted now. After the first write, the second build would need a proof.
     jobs[1].add(job := new.Job("a", 5))
     take_snapshot(ADMIN)
     wait_for(lambda: caplog.text.count("saved a snapshot") >= 3)
-    jobs |= {n: restart(n, new, build="fixed") for n in (2, 3)}
+    jobs |= {n: restart(n, new) for n in (2, 3)}
     wait_for(lambda: all(proxy.all() == ([job], 0) for proxy in jobs.values()))
     assert "n1: quarantines" not in caplog.text and "stands by" not in caplog.text
 
@@ -277,13 +263,13 @@ def till_shop(kind, is_lossy):
 
 @pytest.mark.parametrize("kind", ["stored", "getstate"])
 def test_the_build_that_repairs_a_lossy_save_gets_the_data_back_from_the_log(tmp_path, kind):
-    for is_lossy, expected in ((True, 30), (False, 60), (False, 90)):
-        with fairlead.Replica(till_shop(kind, is_lossy), tmp_path, "n1", f"n1=127.0.0.1:{PORT}", build="fixed",
+    for build, expected in (("lossy", 30), ("repaired", 60), ("repaired", 90)):
+        with fairlead.Replica(till_shop(kind, build == "lossy"), tmp_path, "n1", f"n1=127.0.0.1:{PORT}", build=build,
                               **QUICK) as shop:
             assert shop.sell(30) == expected
 
 
-def test_a_state_that_cannot_be_saved_lets_no_new_build_replay(tmp_path):
+def test_a_state_that_can_be_neither_saved_nor_read_lets_no_new_build_replay(tmp_path):
     def open_shop(price):
         class Shop:
             def __init__(self):
@@ -300,4 +286,4 @@ def test_a_state_that_cannot_be_saved_lets_no_new_build_replay(tmp_path):
         with open_shop(10) as shop:
             shop.order(is_large)
     with open_shop(99) as shop, pytest.raises(fairlead.RefusedError, match="stands by"):
-        shop.order.with_timeout(1)(False)
+        shop.order.with_timeout(3)(False)

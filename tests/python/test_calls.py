@@ -20,7 +20,7 @@ import pytest
 import fairlead
 import values
 from fairlead import _codec, _initial_values, _machine, _outcomes, _waiting
-from support import PATIENCE, force_replay, program, take_snapshot, wait_for
+from support import PATIENCE, program, take_snapshot, wait_for
 
 PORT = 24210
 ADMIN = "127.0.0.1:24211"
@@ -235,7 +235,7 @@ def test_a_proxy_has_properties_and_iterates_and_its_class_takes_arguments(open_
             take_snapshot(ADMIN)
 
 
-def test_a_replay_begins_with_the_values_with_which_the_log_began(open_one, tmp_path, caplog):
+def test_a_replay_begins_with_the_values_with_which_the_log_began(open_one, caplog):
     class Priced(Store):
         def __init__(self, price, **added):
             vars(self).update(added, price=price, count=0)
@@ -245,47 +245,44 @@ def test_a_replay_begins_with_the_values_with_which_the_log_began(open_one, tmp_
         store.run(buy)
     for added in ({"tax": 1}, {"tax": 2}):
         assert ("keeps the state's values" in caplog.text) == (added["tax"] == 2)
-        force_replay(tmp_path)
         with open_one(Priced, args=[20], kwargs=added) as store:
             assert store.look(action(vars)) == {"price": 9, "count": 9, "tax": 1}
 
 
-def test_a_member_that_does_not_stop_reports_a_replay_that_raises(open_one, tmp_path, caplog):
+def test_a_member_that_does_not_stop_reports_a_replay_that_raises(open_one, caplog):
     with open_one(Store) as store:
         store.run(name := action(lambda self: None))
         store.add()
     ACTIONS[name] = lambda self: 1 / 0
-    force_replay(tmp_path)
     with open_one(Store, stops_if_results_differ=False) as store:
         assert store.add() == 2
         wait_for(lambda: "ZeroDivisionError" in caplog.text)
 
 
-def open_with_added_attribute(open_one, tmp_path):
+def open_with_added_attribute(open_one):
     """The replay precedes the logging of the attribute's value, so the member records its first state."""
     class Grown(Store):
         def __init__(self):
             super().__init__()
             self.added = 0
 
-    force_replay(tmp_path)
-    return open_one(Grown, application="Store", build="fixed")
+    return open_one(Grown, application="Store")
 
 
 def test_a_first_state_that_cannot_be_loaded_is_named_and_kept(open_one, tmp_path, caplog):
     path = tmp_path / "data" / "python-first-state"
-    with open_one(Store, build="fixed") as store:
+    with open_one(Store) as store:
         store.add()
-    with open_with_added_attribute(open_one, tmp_path) as store:
+    with open_with_added_attribute(open_one) as store:
         store.add()
     assert not caplog.text
     path.write_bytes(damaged := path.read_bytes()[:-1])
-    with open_with_added_attribute(open_one, tmp_path) as store:
+    with open_with_added_attribute(open_one) as store:
         assert store.add() == 3
     assert f"cannot load {path}: " in caplog.text and path.read_bytes() == damaged
     path.unlink()
     caplog.clear()
-    with open_with_added_attribute(open_one, tmp_path) as store:
+    with open_with_added_attribute(open_one) as store:
         assert store.add() == 4
     assert not caplog.text and path.read_bytes()[:-1] == damaged
 
@@ -293,20 +290,20 @@ def test_a_first_state_that_cannot_be_loaded_is_named_and_kept(open_one, tmp_pat
 @pytest.mark.parametrize("suffix, verb", [("", "load"), (".new", "write")])
 def test_a_first_state_that_the_disk_refuses_is_reported(open_one, tmp_path, caplog, suffix, verb):
     path = tmp_path / "data" / "python-first-state"
-    with open_one(Store, build="fixed") as store:
+    with open_one(Store) as store:
         store.add()
     path.with_suffix(suffix).mkdir()
-    with open_with_added_attribute(open_one, tmp_path) as store:
+    with open_with_added_attribute(open_one) as store:
         assert store.add() == 2
     assert f"cannot {verb} {path}: " in caplog.text and "Is a directory" in caplog.text
 
 
 def test_a_write_does_not_wait_for_the_first_state_on_a_hung_disk(open_one, tmp_path, monkeypatch):
-    with open_one(Store, build="fixed") as store:
+    with open_one(Store) as store:
         store.add()
     thawed = threading.Event()
     monkeypatch.setattr(os, "fsync", lambda file: thawed.wait())
-    with open_with_added_attribute(open_one, tmp_path) as store:
+    with open_with_added_attribute(open_one) as store:
         try:
             assert store.add() == 2
         finally:
@@ -404,11 +401,11 @@ def test_a_state_that_cannot_be_saved_loses_nothing_and_can_be_saved_later(open_
             state = state["data"] if state_version == 0 else state
             self.data = {key: range(len(items)) for key, items in state.items()}
 
-    with open_one(Store, log_size_max=256 << 10, build="fixed") as store:
+    with open_one(Store, log_size_max=256 << 10) as store:
         store.run(action(lambda self: self.data.update(jobs=range(2))))
         wait_for(lambda: store.add() and "the state['data']['jobs'] has the type range" in caplog.text)
-    for cls, build in ((Listing, "fixed"), (Converting, None), (Converting, None)):
-        with open_one(cls, application="Store", admin=ADMIN, build=build) as store:
+    for cls in (Listing, Converting, Converting):
+        with open_one(cls, application="Store", admin=ADMIN) as store:
             assert store["jobs"] == range(2)
             take_snapshot(ADMIN)
 
@@ -441,13 +438,13 @@ def test_a_changed_class_attribute_keeps_the_log_also_for_the_next_replica(open_
         def __init__(self):
             self.count = 0
 
-    with open_one(Careless, application="Store", build="fixed") as store:
+    with open_one(Careless, application="Store") as store:
         store["a"] = 1
     caplog.clear()
-    with open_one(Careless, application="Store", build="fixed") as store:
-        store["a"] = 1  # This leaves the dict as the replica has found it.
+    with open_one(Careless, application="Store") as store:  # Its writes leave the dict as it has found it.
+        store["a"] = 1
         wait_for(lambda: "class attribute Careless.data has changed" in caplog.text)
-    with open_one(Store, build="fixed") as store:
+    with open_one(Store) as store:
         assert store["a"] == 1
 
 

@@ -26,7 +26,7 @@ def shops(tmp_path: Path) -> Iterator[Shops]:
 
 def stand_by(shops: Shops, n: int, edits: Edits, **options: object) -> None:
     shops.restart(CTRL_C, n, edits, **options)
-    shops.wait(shops[n].passes_probe)
+    assert shops.verdict(n) == "changed"
     assert shops[n].is_standing_by() and not shops[n].is_ready()
 
 
@@ -107,7 +107,7 @@ def test_a_canary_serves_nothing_until_a_second_member_has_its_edit(shops: Shops
     shops.begin()
     key = min(shops.told.copy())
     stand_by(shops, 1, price(12))
-    assert "another build" in shops.status(1)["standby_cause"]
+    assert "orders" in shops.status(1)["verdict_detail"]
     waiting = shops.pool.submit(shops[1].ok, f"shop.await_order({key!r}).receipt()")
     assert shops[1].call("shop.receipts.local.with_timeout(0.2)()[0]")[0] == "RefusedError"
     assert_no_service(shops, 1)
@@ -147,13 +147,26 @@ def test_a_rollback_after_the_switch_is_another_switch(shops: Shops) -> None:
 
 
 @long_only
-def test_a_change_that_no_write_has_exercised_needs_a_switch(shops: Shops) -> None:
-    shops.start_all()
+def test_a_compatible_edit_after_a_switch_needs_no_switch(shops: Shops) -> None:
+    shops.begin()
+    shops.roll(CTRL_C, price(12))
+    shops.serve()
+    shops.await_checkpoints()
+    for n in shops.voters:
+        shops.restart(KILL, n, price(12) + COMMENT)
+        assert shops.verdict(n) == "passed"
+        shops.serve()
+    shops.check(10, 12)
+
+
+@long_only
+def test_a_name_protects_against_a_change_that_no_write_has_exercised(shops: Shops) -> None:
+    shops.start_all(release="1")
     shops.charges(10)
     discount = after("cart.key[-1])\n", "        PRICE = 8 if cart.count == 4 else 10\n")
-    stand_by(shops, 1, discount)
+    stand_by(shops, 1, discount, release="2")
     shops.order(shops[2], 4)
-    shops.roll(CTRL_C, discount)
+    shops.roll(CTRL_C, discount, release="2")
     shops.order(shops[2], 4)
     shops.check(10, 8, 10)
 
@@ -323,12 +336,11 @@ def test_the_service_waits_for_the_last_old_member_if_that_dies(shops: Shops) ->
 
 
 @long_only
-@pytest.mark.parametrize("value", [10, 12], ids=["claimed_build", "own_build"])
+@pytest.mark.parametrize("value", [10, 12], ids=["same_logic", "changed_logic"])
 @pytest.mark.parametrize("crash", ["raise MemoryError", "import os; os.abort()"], ids=["halt", "abort"])
 def test_the_fix_for_a_crashing_write_runs_it_unless_it_needs_a_switch(shops: Shops, crash: str, value: int) -> None:
     faulty = after("cart.key[-1])\n", f"        if cart.key == 'fatal': {crash}\n")
     shops.begin(faulty)
-    claim = {"build": shops.status(1)["build"]} if value == 10 else {}
     shops.end_load()
     shops.unknown.add("fatal")
     shops.pool.submit(shops[1].call, "place_order(shop, 'fatal', 1)")
@@ -341,7 +353,7 @@ def test_the_fix_for_a_crashing_write_runs_it_unless_it_needs_a_switch(shops: Sh
 
     shops.wait(have_all_halted)
     shops.stop(CTRL_C)
-    shops.start_all(price(value), **claim)
+    shops.start_all(price(value))
     assert ("fatal" in shops.receipts(1)) == (value == 10)
     shops.check(*sorted({10, value}))
 
@@ -470,7 +482,7 @@ def test_a_new_build_with_only_bad_checkpoints_waits_for_the_old_build(shops: Sh
 
 @long_only
 @pytest.mark.parametrize("damage", ["missing", "torn", "flipped", "unwritable"])
-def test_a_member_with_a_bad_checkpoint_takes_part_in_a_switch(shops: Shops, damage: str) -> None:
+def test_a_member_with_a_bad_checkpoint_learns_the_verdict_of_another(shops: Shops, damage: str) -> None:
     shops.begin()
     stand_by(shops, 1, price(12))
     shops.stop(CTRL_C, 2)

@@ -223,18 +223,6 @@ def test_a_cycle_that_could_not_be_loaded_is_refused():
             assert (loaded := reload(node, type(node))).links == {loaded}
 
 
-def test_a_tuple_within_a_cycle_is_a_key_only_if_the_hashes_of_its_items_are_known_at_once():
-    for eq in (False, True):
-        node = dataclasses.make_dataclass("Node", ["links", "name"], eq=eq, namespace={
-            "__hash__": (lambda self: hash(self.name)) if eq else object.__hash__})(set(), "a")
-        node.links.add((1, ("x", node)))
-        if eq:
-            with pytest.raises(TypeError, match="contains a cycle"):
-                reload(node, type(node))
-        else:
-            assert (1, ("x", loaded := reload(node, type(node)))) in loaded.links
-
-
 def test_a_read_adds_no_key_to_a_defaultdict():
     machine = Machine(holder(__init__=lambda self: setattr(
         self, "data", collections.defaultdict(lambda: collections.defaultdict(list)))))

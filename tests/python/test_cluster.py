@@ -104,17 +104,18 @@ def test_no_result_is_wrong_while_members_are_killed_paused_and_replaced(cluster
 
 
 def test_a_rolling_upgrade_adds_a_method_that_is_refused_until_all_members_have_it(cluster):
-    cluster.start_all(build="one")
+    cluster.start_all()
+    take_snapshot(cluster.admin(1))  # The reference for the trial of n1, which may have no checkpoint yet.
     with Clients(cluster) as clients:
         for n in (1, 2, 3):
             cluster[n].end(signal.SIGTERM)
             if n > 1:  # A member that is down counts with its last version.
                 outcome, text = cluster[1].call("append_twice", "early")
                 assert outcome == "RefusedError" and "needs version 2" in text
-            cluster.start(n, "Upgraded", build="one")
+            cluster.start(n, "Upgraded")
             cluster[n].ok("append", f"upgraded n{n}")
             clients.advance()
-            take_snapshot(cluster.admin(n))
+            take_snapshot(cluster.admin(n))  # n1 started from the log, and the others start from a snapshot.
         assert cluster[2].ok("append_twice", "late")[1] == "new"
         take_snapshot(cluster.admin(1))
     entries = cluster[3].ok("contents")[0]
@@ -122,9 +123,10 @@ def test_a_rolling_upgrade_adds_a_method_that_is_refused_until_all_members_have_
 
 
 def test_a_rollback_before_the_first_new_call_leaves_equal_states(cluster):
-    cluster.start_all(build="one")
+    cluster.start_all()
+    take_snapshot(cluster.admin(1))  # The reference for the trial of n1, which may have no checkpoint yet.
     for cls in ("Upgraded", "Ledger"):
-        cluster.start(1, cls, build="one")
+        cluster.start(1, cls)
         cluster[1].ok("append", cls)
         take_snapshot(cluster.admin(1))
     take_snapshot(cluster.admin(1))
@@ -154,14 +156,15 @@ def stopped_at(member):
 @pytest.mark.parametrize("call, why", [(("clear",), "its class has no write clear()"),
                                        (("append", "a", "b"), "its append() takes other arguments")])
 def test_a_member_stops_at_a_call_that_its_class_lacks_until_it_is_upgraded(cluster, call, why):
-    cluster.start_all(cls="Careless", build="one")
-    cluster.start(3, "Ledger", build="one")
+    cluster.start_all(cls="Careless")
+    cluster.start(3, "Ledger")
+    cluster[3].ok("count")  # Before its build is admitted, the call would make it stand by instead.
     cluster[1].ok(*call)
     assert why in stopped_at(cluster[3])[1]
     assert cluster[3].call("count", timeout=0.2)[0] == "RefusedError"
     cluster[2].end()
     cluster[1].ok("append", "the stopped member still counts for the majority")
-    cluster.start(3, "Careless", build="one")
+    cluster.start(3, "Careless")
     assert cluster[3].ok("contents") == cluster[1].ok("contents")
 
 
@@ -234,9 +237,7 @@ def test_a_member_whose_state_differs_fetches_the_state_of_the_others(cluster):
     assert cluster[2].says("quarantines its state")
 
 
-@pytest.mark.parametrize("cls, text", [("Faulty", "append() raised KeyError: 'normalize'"),
-                                       ("Reworded", "append() returned a value with the checksum")])
-def test_a_replay_with_other_results_serves_nothing_and_a_corrected_class_has_all_writes(cluster, cls, text):
+def test_a_replay_that_raises_serves_nothing_and_a_corrected_class_has_all_writes(cluster):
     cluster.start_all(build="one")
     for _ in range(2):  # This write brings the digest of the last one, and the read waits for it.
         cluster[1].ok("append", "kept")
@@ -244,12 +245,12 @@ def test_a_replay_with_other_results_serves_nothing_and_a_corrected_class_has_al
         count = cluster[n].ok("count")
     kill_before_checkpoints(cluster)
     for n in (1, 2, 3):
-        cluster.start(n, cls, build="one")
+        cluster.start(n, "Faulty", build="one")
     for n in (1, 2, 3):
-        wait_for(lambda: cluster[n].says(text))
+        wait_for(lambda: cluster[n].says("append() raised KeyError: 'normalize'"))
         assert cluster[n].call("count", timeout=0.3)[0] == "RefusedError"
     for n in (1, 2, 3):
-        cluster.start(n, build="one")
+        cluster.start(n, "Reworded", build="one")
     assert [cluster[n].ok("count") for n in (1, 2, 3)] == [count] * 3
     assert not cluster[1].says("has computed other results")
 
@@ -259,7 +260,7 @@ def test_a_new_build_without_a_checkpoint_replays_nothing_until_the_old_one_has_
     count = cluster[1].ok("count")
     kill_before_checkpoints(cluster)
     for n in (1, 2, 3):
-        cluster.start(n, "Faulty", stops_if_results_differ=False)  # That option allows no replay either.
+        cluster.start(n, "Faulty")
     for n in (1, 2, 3):
         wait_for(lambda: cluster[n].says("No checkpoint has the writes"))
         assert not cluster[n].says("KeyError")

@@ -1,6 +1,6 @@
 """Releases that keep the logic: those that the manual allows, and upgrades of Fairlead itself.
 
-Under a fixed `build`, none of them may make a member stand by, or a call fail. Without it, a switch keeps the data."""
+None of them may make a member stand by, or a call fail, until a test also changes the price."""
 import os
 import subprocess
 from collections.abc import Iterator
@@ -97,7 +97,6 @@ CHANGES["several"] = Change([edit for change in SEVERAL for edit in change.edits
 @pytest.fixture
 def shops(tmp_path: Path) -> Iterator[Shops]:
     shops = Shops(tmp_path, PORT)
-    shops.options = {"build": "fixed"}
     yield shops
     shops.close()
 
@@ -110,6 +109,7 @@ def finish(shops: Shops, change: Change) -> None:
     shops.start_all(change.edits)
     shops.check(10)
     for n in shops:
+        assert shops.verdict(n) in ("unchanged", "passed")
         assert not change.holds or shops[n].ok(change.holds)
 
 
@@ -126,23 +126,14 @@ def test_a_rolling_release_serves_on_all_members_after_each_step(shops: Shops, n
         if change.new_write and n > 1:
             assert shops[1].call(change.new_write)[0] == "RefusedError"
         shops.start(n, change.edits)
+        assert shops.verdict(n) == "passed"
         shops.serve()
         if n == 1:  # An old member replays the calls of a new one.
             shops.restart(KILL, 3, change.base)
+            assert shops.verdict(3) == "unchanged"
             shops.serve()
         elif snapshots:
             shops.run(n, "snapshot")
-    finish(shops, change)
-    assert not any("stands by" in log.read_text() for log in shops.directory.glob("*.log"))
-
-
-@long_only
-@pytest.mark.parametrize("name", CHANGES)
-def test_a_switch_converts_the_state(shops: Shops, name: str) -> None:
-    change, shops.options = CHANGES[name], {}
-    shops.begin(change.base)
-    shops.roll(CTRL_C, change.edits)
-    shops.serve()
     finish(shops, change)
 
 
@@ -153,6 +144,7 @@ def test_a_release_needs_no_operator_after_all_members_were_killed_while_busy(sh
     shops.begin(change.base)
     shops.stop(KILL)
     shops.start_all(change.edits)
+    assert [shops.verdict(n) for n in shops] == ["passed"] * 3
     shops.serve()
     finish(shops, change)
 
@@ -164,6 +156,7 @@ def test_a_branch_on_the_lowest_version_changes_a_price_without_a_standby(shops:
     for n in shops.voters:
         shops.charges(10)
         shops.restart(KILL, n, edits, version=2)
+        assert shops.verdict(n) == "passed"
         shops.serve()
     shops.check(10, 12)
 
@@ -196,17 +189,17 @@ SHIPPING = [
 
 @long_only
 @pytest.mark.parametrize("options", [{}, {"release": "first"}], ids=["unnamed", "named"])
+@pytest.mark.parametrize("edits", [[], in_class("# A comment.")], ids=["same_build", "other_build"])
 def test_members_of_the_previous_release_upgrade_and_roll_back(shops: Shops, previous_package: Path,
-                                                               options: dict[str, str]) -> None:
-    """Both versions compute the same default build, so the upgrade needs no switch."""
-    shops.options = {}
+                                                               options: dict[str, str], edits: Edits) -> None:
+    """The upgrade alone can give a program another build. Each version then tries its build on the other's files."""
     shops.begin(SHIPPING, package=previous_package, **options)
     for is_old in (False, True, False):
         for n, how in ((1, KILL), (2, CTRL_C), (3, KILL)):
             if is_old:
                 shops.restart(how, n, SHIPPING, package=previous_package, **options)
             else:
-                shops.restart(how, n, SHIPPING, **options)
+                shops.restart(how, n, SHIPPING + edits, **options)
             shops.serve()
             assert (shops.status(n)["version"] == PREVIOUS_RELEASE) == is_old
             assert shops.status(n)["build_state"] == "serves"

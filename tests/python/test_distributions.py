@@ -146,7 +146,7 @@ def build_in_0_10(*parts):
 
 
 def test_a_build_stays_that_of_0_10_unless_it_reaches_more(environment):
-    """Another hash would cause a switch when Fairlead is upgraded."""
+    """Another hash would cause a trial when Fairlead is upgraded."""
     folder = environment.install("Taxes", "taxes.py")
     environment.install("unused", "unused.py")
     environment.program("import json, fairlead, taxes")

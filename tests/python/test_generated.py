@@ -1,9 +1,9 @@
-"""Generated programs keep their state through snapshots, restarts and new members.
+"""Generated programs keep their state through snapshots, trials, restarts and new members.
 
 Each seed gives one ordinary program and its calls. A plain instance of that program is the oracle.
 
     generated_items.py, generated_containers.py   the parts of a program
-    generated_logic.py                            the initial values that a new build may change
+    generated_logic.py                            what a new build may change
     generated_programs.py                         makes a class of these parts
     generated_oracle.py                           the calls, and the expected answers
     generated_member.py                           drives the package, as the C library does
@@ -23,7 +23,7 @@ for library in ("attr", "cachetools", "sortedcontainers"):
 from generated_containers import CONTAINERS  # noqa: E402
 from generated_experiments import Outcome, run_seed  # noqa: E402
 from generated_items import ITEMS  # noqa: E402
-from generated_logic import INITIAL_CHANGES  # noqa: E402
+from generated_logic import CHANGES, INITIAL_CHANGES  # noqa: E402
 from generated_programs import SAVINGS  # noqa: E402
 from generated_table import describe, table_of  # noqa: E402
 
@@ -31,7 +31,10 @@ IS_LONG = os.environ.get("FL_TEST_LONG") == "1"
 SEED_COUNT = 5000 if IS_LONG else 150
 # Release 0.10.0 has loaded these programs wrongly, or not at all. A short range of seeds has no such program.
 RARE_SEEDS = [3044, 3403, 3423, 3508, 3851, 3931]
-DOUBTED_SHARE_MAX = 0.01  # Of the correct programs.
+SWITCH_SHARE_MAX = 0.1
+RIGHT = (Outcome.RIGHT, Outcome.RIGHT_WITH_MESSAGE)
+# A build without a verdict stands by, as a changed build does.
+SWITCHES = (Outcome.SWITCHES, Outcome.NO_VERDICT)
 
 
 @pytest.fixture(scope="module")
@@ -51,34 +54,34 @@ def correct(results):
     return [result for result in results if not result.shape.is_lossy]
 
 
-def without_lossy(parts):
-    return {name for name, part in parts.items() if not part.is_lossy}
-
-
 def assert_none(failures):
     assert not failures, f"{len(failures)} programs, such as:\n" + "\n".join(map(describe, failures[:5]))
 
 
 def assert_state_is_kept(results, experiment):
-    """A save function may change the state, but never silently."""
+    """A lossy program may lose data, but never silently."""
     assert_none(having(results, experiment, Outcome.SILENTLY_WRONG, Outcome.UNLOADABLE))
     assert_none(having(correct(results), experiment, Outcome.WRONG_WITH_MESSAGE))
 
 
-def test_no_snapshot_loses_data(results):
-    assert_none(having(results, "load", Outcome.SILENTLY_WRONG, Outcome.WRONG_WITH_MESSAGE, Outcome.UNLOADABLE))
-    assert_none(having(correct(results), "load", Outcome.REFUSED_AFTER_DAMAGE))
+def test_a_snapshot_keeps_the_state(results):
+    assert_state_is_kept(results, "load")
 
 
-def test_few_correct_programs_are_doubted(results):
-    doubted = having(correct(results), "load", Outcome.DOUBTED, Outcome.RIGHT_WITH_MESSAGE)
-    if len(doubted) > DOUBTED_SHARE_MAX * len(correct(results)):
-        assert_none(doubted)
-
-
-def test_the_encoder_refuses_only_keys_that_are_hashed_within_a_cycle(results):
+def test_no_program_is_newly_refused_that_would_load_rightly(results):
+    """Release 0.10.0 has refused only keys that are hashed within a cycle."""
+    assert_none(having(results, "load", Outcome.REFUSED_NEEDLESSLY))
     assert_none([result for result in having(results, "load", Outcome.CANNOT_ENCODE)
                  if not result.shape.may_hash_within_cycle])
+
+
+def test_no_visible_change_passes_its_trial(results):
+    assert_none(having(results, "change", Outcome.PASSES_WRONGLY))
+
+
+def test_few_harmless_edits_cause_a_switch(results):
+    tried = having(correct(results), "edit", Outcome.PASSES, *SWITCHES)
+    assert len(having(tried, "edit", *SWITCHES)) < SWITCH_SHARE_MAX * len(tried)
 
 
 def test_a_restarted_member_keeps_its_initial_values(results):
@@ -89,20 +92,28 @@ def test_a_new_member_gets_the_initial_values_of_the_cluster(results):
     assert_state_is_kept(results, "join")
 
 
-def test_each_part_of_a_correct_program_was_saved_and_loaded(results):
-    loaded = having(correct(results), "load", Outcome.RIGHT)
-    assert len(loaded) > 0.85 * len(correct(results))
+def test_each_part_of_a_program_was_saved_and_loaded(results):
+    loaded = having(results, "load", *RIGHT, Outcome.WRONG_WITH_MESSAGE, Outcome.SILENTLY_WRONG)
+    assert len(loaded) > 0.8 * len(results)
     assert {result.shape.item for result in loaded} == set(ITEMS)
-    assert {result.shape.container for result in loaded} >= without_lossy(CONTAINERS)
-    assert {result.shape.saving for result in loaded} == {None, *without_lossy(SAVINGS)}
+    assert {result.shape.container for result in loaded} == set(CONTAINERS)
+    assert {result.shape.saving for result in loaded} == {None, *SAVINGS}
     assert any(result.shape.refers_back and result.shape.has_peers and result.shape.has_timer for result in loaded)
 
 
 def test_the_oracle_has_noticed_lossy_programs(results):
     lossy = [result for result in results if result.shape.is_lossy]
-    noticed = having(lossy, "load", Outcome.REFUSED_RIGHTLY, Outcome.REFUSED_AFTER_DAMAGE)
+    noticed = having(lossy, "load", Outcome.WRONG_WITH_MESSAGE, Outcome.SILENTLY_WRONG, Outcome.REFUSED_RIGHTLY)
     assert len(noticed) > 0.5 * len(lossy)
 
 
-def test_each_change_of_the_initial_values_was_tried(results):
+def test_each_kind_of_change_was_visible_and_tried(results):
+    tried = having(results, "change", Outcome.PASSES_WRONGLY, *SWITCHES)
+    assert len(tried) > 0.6 * len(results)
+    assert {result.change for result in tried} == set(CHANGES)
     assert {result.initial_change for result in results} == set(INITIAL_CHANGES)
+
+
+def test_most_harmless_edits_were_tried(results):
+    tried = having(correct(results), "edit", Outcome.PASSES, *SWITCHES)
+    assert len(tried) > 0.8 * len(correct(results))

@@ -169,36 +169,13 @@ def test_a_member_that_joins_an_old_cluster_replays_again_with_the_logged_values
     early_command = new.command()
     new.apply(order(17))
     assert not new.values.can_send and not new.file.exists()
-    assert new.machine.save(17) is None and new.values.is_guessing and not old.values.is_guessing
+    assert new.machine.save(17) is None and new.machine.fingerprint == 0
     rest = [early_command, old.command(), order()]
     for process in (old, new):
         assert process.apply(*rest).attributes() == {"fee": 50, "orders": [60, 60]}
-    assert not old.stops and "replays its log by itself" in new.stops[0] and not new.values.is_guessing
+    assert not old.stops and "replays its log by itself" in new.stops[0]
     restarted = start("new", cls, fee=1).apply(order(17), *rest)
     assert restarted.attributes() == old.attributes() and not restarted.stops
-
-
-def test_a_guess_gets_into_no_file_timer_or_comparison(start):
-    new = start("new", fee=5).apply(order(17), order(19))
-    assert new.results[0][1] is None and new.machine.holds_timer() and new.machine.save(19) is None
-    assert new.machine.save(19, Purpose.COMPARISON) and new.machine.abstains
-
-
-def test_an_empty_file_confirms_the_values_of_a_member(start):
-    start("new", fee=5).file.touch()
-    confirmed = start("new", fee=50).apply(order(17))
-    assert not confirmed.values.is_guessing and confirmed.values.is_overdue and not confirmed.warnings
-    assert start("other", fee=5).apply(order(17), confirmed.command()).attributes()["orders"] == [60]
-
-
-def test_an_edited_value_is_reported_once_after_a_snapshot(start, caplog):
-    first = start("n1", fee=50, tax=1)
-    snapshot = first.apply(first.command(), order()).machine.save(19)
-    start("n1", fee=50, tax=1).load(snapshot)
-    assert not caplog.text
-    for starts in (1, 2):
-        snapshot = start("n1", fee=5, tax=1).load(snapshot).load(snapshot).machine.save(19)
-        assert caplog.text.count("keeps the state's values of fee, although") == starts
 
 
 def test_a_member_with_the_right_values_joins_an_old_cluster_without_a_stop(start):
@@ -424,6 +401,22 @@ def test_the_warning_about_the_file_names_the_attributes(start, cls, tmp_path):
     machine = Machine(cls, logging.getLogger("fairlead"), kwargs={"fee": 5})
     [warning] = machine.initial_values.open_file(tmp_path / "old", 1 << 20)
     assert warning.startswith("keeps the state's values of fee, although")
+
+
+def test_the_command_alone_is_no_proof_for_a_new_build(start):
+    old = old_member(start)
+    base, command = old.machine.save(17), old.command()
+    for entries, is_proof in (([command], False), ([command, order()], True)):
+        checkpoint = old.load(base).apply(*entries).machine.save(18)
+        expected = old.machine.fingerprint
+        machine = start("old", fee=5).load(base).apply(*entries).machine
+        machine.save(18, Purpose.TRIAL, expected)
+        assert (machine.fingerprint == expected) == is_proof
+        if not is_proof:
+            machine.trial(False)
+            assert machine.load(checkpoint)
+            machine.save(18, Purpose.TRIAL, 0)
+            assert machine.fingerprint == 0 and not machine.trial(True)[0]
 
 
 def test_the_socket_refuses_the_command(start):

@@ -336,7 +336,7 @@ def test_a_deadline_that_a_restart_loses_is_a_fault():
 def test_a_write_that_raises_on_only_one_member_is_a_fault():
     cached = fairlead.in_memory(Cached)
     cached.fill()
-    with pytest.raises(AssertionError, match=r"different outcomes .* it returned None, and pop\(\) raised IndexError"):
+    with pytest.raises(AssertionError, match=r"different outcomes .* it returned, and pop\(\) raised IndexError"):
         cached.pop()
 
 
@@ -424,8 +424,6 @@ def fill_sparsely(items):
     (pickle.dumps, pickle.loads, list, lambda items: items.append("a constant"))], ids=["set", "pickle"])
 def test_a_correct_program_passes_although_a_load_changes_its_bytes_and_its_objects(save, load, empty, add):
     class Catalog:
-        __fairlead_lossless__ = True
-
         def __init__(self):
             self.index = Index(empty())
 

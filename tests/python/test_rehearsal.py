@@ -10,8 +10,8 @@ import weakref
 import pytest
 
 import fairlead
-from fairlead._saver import Purpose
 from support import Machine
+from test_proofs import Bag, Stack
 
 sortedcontainers = pytest.importorskip("sortedcontainers")
 
@@ -29,14 +29,6 @@ class Job:
 @dataclasses.dataclass(eq=False)
 class Queue:
     jobs: object = None
-
-
-class Bag(set):
-    pass
-
-
-class Stack(list):
-    pass
 
 
 class Lru:
@@ -88,6 +80,7 @@ SORTED = "Stack(sorted(self.data, key=lambda job: job.when))"
 def test_a_save_is_refused_if_its_load_would_damage_a_cycle(caplog, listed, container, text):
     machine = after(scheduler(*listed), CYCLE.format(container))
     assert machine.save() is None and text in caplog.text
+    assert machine.fingerprint != 0
 
 
 @pytest.mark.parametrize("listed, container", [
@@ -109,8 +102,7 @@ def test_a_load_function_that_raises_refuses_even_a_large_save(caplog):
     assert machine.save() is None and "the load function of Stack raises TypeError" in caplog.text
 
 
-@pytest.mark.parametrize("is_lossless", [False, True])
-def test_a_constructor_that_allows_only_one_instance_needs_a_claim(caplog, is_lossless):
+def test_a_constructor_that_allows_only_one_instance_does_not_refuse_the_save(caplog):
     instances = weakref.WeakSet()
 
     def construct(self):
@@ -122,17 +114,12 @@ def test_a_constructor_that_allows_only_one_instance_needs_a_claim(caplog, is_lo
     def restore(self, data):
         self.data = data
 
-    machine = after(scheduler(__init__=construct, __getstate__=lambda self: self.data, __setstate__=restore,
-                              __fairlead_lossless__=is_lossless), "self.data.append(1)")
-    if is_lossless:
-        assert machine.load(machine.save()) and not caplog.text
-    else:
-        assert machine.save() is None and "__init__() raises OSError" in caplog.text
-        assert "__fairlead_lossless__" in caplog.text
+    machine = after(scheduler(__init__=construct, __getstate__=lambda self: self.data, __setstate__=restore),
+                    "self.data.append(1)")
+    assert machine.load(machine.save()) and "cannot check its snapshots" in caplog.text
 
 
-@pytest.mark.parametrize("is_lossless", [False, True])
-def test_a_constructor_that_opens_a_file_does_not_run_beside_the_instance(caplog, tmp_path, is_lossless):
+def test_a_constructor_that_opens_a_file_does_not_run_beside_the_instance(caplog, tmp_path):
     def construct(self):
         self.file = open(tmp_path / "scratch", "w+")
 
@@ -140,126 +127,27 @@ def test_a_constructor_that_opens_a_file_does_not_run_beside_the_instance(caplog
         self.file.seek(0)
         return self.file.read()
 
-    machine = after(scheduler(__init__=construct, __getstate__=dump, __setstate__=lambda self, _: None,
-                              __fairlead_lossless__=is_lossless), "self.file.write('kept')")
-    assert bool(machine.save()) == is_lossless and dump(machine.state.instance) == "kept"
-    assert ("cannot be checked, because the attribute file" in caplog.text) == (not is_lossless)
+    machine = after(scheduler(__init__=construct, __getstate__=dump, __setstate__=lambda self, _: None),
+                    "self.file.write('kept')")
+    assert machine.save() and dump(machine.state.instance) == "kept"
+    assert "cannot check its snapshots, because the attribute file" in caplog.text
 
 
-@pytest.mark.parametrize("size", [1, 1 << 20])
-@pytest.mark.parametrize("save, load", [(list, lambda items: Stack(items[1:])), (lambda stack: stack[1:], Stack),
-                                        (lambda stack: stack[:1], Stack)])
-def test_a_lossy_function_refuses_a_file_of_any_size_but_no_comparison(caplog, size, save, load):
-    machine = after(scheduler(fairlead.Stored(Stack, save, load)), f"self.data = Stack([bytes({size})] * 2)")
-    assert super(Machine, machine).save(machine.level, Purpose.COMPARISON) and not caplog.text
-    assert machine.save() is None and "after a load, the attribute data would differ" in caplog.text
-    assert 'build="DIGITS"' in caplog.text and "fairlead skip ENTRY --accept" in caplog.text
-
-
-def test_attributes_whose_shared_objects_a_load_would_copy_are_named(caplog):
-    cls = scheduler(fairlead.Stored(Stack, pickle.dumps, pickle.loads))
-    assert after(cls, "self.a = self.z = 1; self.first = []; self.data = Stack([self.first])").save() is None
-    assert "objects that the attributes data, first share would differ" in caplog.text
+def test_a_lossy_load_function_is_named_once_and_the_snapshot_is_kept(caplog):
+    machine = after(scheduler(fairlead.Stored(Stack, list, lambda items: Stack(items[1:]))), "self.data = Stack('ab')")
+    assert machine.save() and machine.save()
+    assert [(record.levelname, record.message.partition(".")[0]) for record in caplog.records] == [
+        ("ERROR", "after a load, the attribute data would differ")]
 
 
 @pytest.mark.parametrize("is_lossless", [False, True])
-@pytest.mark.parametrize("cache, text", [("1", "would differ"), ("object()", "cannot be inspected")])
-def test_a_class_that_loads_as_other_objects_needs_a_claim(caplog, is_lossless, cache, text):
-    cls = scheduler(fairlead.Stored(Stack, list, Stack, is_lossless=is_lossless))
-    assert bool(after(cls, f"self.data = Stack('ab'); self.data.cache = {cache}").save()) == is_lossless
-    assert (text in caplog.text and "is_lossless=True" in caplog.text) == (not is_lossless)
-
-
-def test_a_claim_does_not_make_a_set_that_is_saved_as_a_list_doubtful():
-    cls = scheduler(fairlead.Stored(Bag, list, lambda items: Bag(items[::-1]), is_lossless=True))
-    assert after(cls, "self.data = Bag([0, 8])").save()
-
-
-@pytest.mark.parametrize("name, save, fill", [
-    ("SortedDict", dict, "self.data[key] = key"), ("SortedList", list, "self.data.add(key)"),
-    ("SortedSet", list, "self.data.add(key)")])
-def test_a_sorted_container_is_compared_by_its_items(name, save, fill):
-    cls = getattr(sortedcontainers, name)
-    write = f"self.data = sortedcontainers.{name}()\nfor key in range(2500, 0, -1): {fill}"
-    assert after(scheduler(fairlead.Stored(cls, save, cls)), write).save()
-    assert after(scheduler(fairlead.Stored(cls, save, lambda items: cls())), write).save() is None
-    assert after(scheduler(fairlead.Stored(cls, save, cls)), write + "\nself.data.owner = 1").save() is None
-
-
-# Only the links between the queues tell them apart: they form rings of different lengths.
-RINGS = """self.data = set()
-for length in range(11, 19):
-    ring = [Queue() for _ in range(length)]
-    for place, queue in enumerate(ring):
-        queue.jobs = ring[place - 1]
-    self.data.update(ring)
-"""
-
-
-def test_members_of_a_set_that_look_alike_are_matched_with_their_loaded_objects():
-    assert after(scheduler(), RINGS).save()
-    assert after(scheduler(fairlead.Stored(Bag, list, Bag)), RINGS + "self.data = Bag(self.data)").save()
-    lossy = fairlead.Stored(Bag, list, lambda items: Bag(items[1:]))
-    assert after(scheduler(lossy), RINGS + "self.data = Bag(self.data)").save() is None
-
-
-@pytest.mark.parametrize("size", [1, 1 << 20])
-def test_no_file_follows_a_save_that_has_changed_the_state(caplog, size):
-    def sort(lru):
-        lru.keys.sort()
-        return lru.keys
-
-    machine = after(scheduler(fairlead.Stored(Lru, sort, Lru)), f"self.data = Lru([b'x' * {size}])")
-    assert machine.save()
-    machine.write("run", "self.data.keys.append(b'a')")
-    assert machine.save() is None and machine.save() is None
-    assert "its save functions have changed the state" in caplog.text
-
-
-FIELD = "last"
-
-
-def visits(source):
-    """A class whose snapshots lack `last`, with one more method."""
-    namespace = {}
-    exec(f"class Extra:\n {source}", globals(), namespace)
-
-    class Visits(namespace["Extra"]):
-        def __init__(self):
-            self.count, self.last = 0, None
-
-        def __getstate__(self):
-            return {"count": vars(self)["count"]}
-
-        def __setstate__(self, state):
-            self.__dict__.update(state)
-
-        @fairlead.write
-        def visit(self, name):
-            self.count += 1
-            self.last = name
-
-    return Visits
-
-
-@pytest.mark.parametrize("source, may_read", [
-    ("pass", False), ("def f(self): return list(self.count for _ in 'ab')", False),
-    ("def f(self): return getattr(self, 'count', 0)", False), ("def f(self): setattr(self, FIELD, 1)", False),
-    ("def f(self): return self.last", True), ("def f(this): this.last += 1", True),
-    ("def f(self): del self.last", True),
-    ("f = property(lambda self: self.last)", True), ("f = functools.cached_property(lambda self: self.last)", True),
-    ("def f(self): return lambda: self.last", True), ("def f(self): return lambda: str(self)", True),
-    ("def f(self): return getattr(self, FIELD)", True), ("def f(self): return hasattr(self, 'last')", True),
-    ("def f(self, key): return getattr(self, key)", True), ("def f(self, a): return getattr(self, 'l' + a)", True),
-    ("def f(self): return vars(self)", True), ("def f(self): return self.__dict__", True),
-    ("def f(self): return self.__getstate__()", True), ("def f(self): return '{0.last}'.format(self)", True),
-    ("def f(self, a): return max(self, a.b)", True), ("def f(self): return locals()", True),
-    ("def f(*args): return vars(args[0])", True), ("f = functools.partialmethod(getattr, 'last')", True),
-    ("def __setstate__(self, state): self.child = Queue(self)", True)])
-def test_a_snapshot_may_lack_only_an_attribute_that_no_method_can_read(source, may_read):
-    machine = Machine(visits(source))
-    machine.write("visit", "ada")
-    assert (machine.save() is None) == may_read
+def test_a_class_that_loads_as_other_objects_warns_unless_it_is_declared_lossless(caplog, is_lossless):
+    cls = scheduler(fairlead.Stored(sortedcontainers.SortedDict, dict, sortedcontainers.SortedDict,
+                                    is_lossless=is_lossless))
+    write = "self.data = sortedcontainers.SortedDict(b=1, a=2)"
+    assert after(cls, write).save()
+    assert ("a load makes other objects in the attribute data" in caplog.text) == (not is_lossless)
+    fairlead.in_memory(cls).run(write)  # The warning fails no unit test.
 
 
 @pytest.mark.parametrize("save, load, abstains", [

@@ -3,7 +3,6 @@ import collections
 import copy
 import dataclasses
 import functools
-import gc
 import logging
 import pickle
 import re
@@ -114,8 +113,7 @@ def test_a_wrong_rename_is_refused_at_once(renamed):
 
 
 def converting(get, put=lambda self, state: setattr(self, "got", state)):
-    """`put` only records its argument, so the class must opt out of the snapshot check."""
-    return with_attributes({"data": {}}, __getstate__=get, __setstate__=put, __fairlead_lossless__=True)
+    return with_attributes({"data": {}}, __getstate__=get, __setstate__=put)
 
 
 def versioned(get, version):
@@ -144,10 +142,9 @@ def test_setstate_gets_another_form_only_with_its_version(caplog):
 
 
 @pytest.mark.parametrize("slots", [(), ("forgotten",)])
-def test_an_attribute_that_getstate_leaves_out_refuses_the_save(caplog, slots):
+def test_an_attribute_that_getstate_leaves_out_is_reported_once(caplog, slots):
     class Store(Base):
         __slots__ = slots
-        __fairlead_local__ = ["cache"]
 
         def __init__(self):
             self.jobs, self.cache, self.forgotten, self.lock = collections.deque(), {}, 0, threading.Lock()
@@ -163,7 +160,8 @@ def test_an_attribute_that_getstate_leaves_out_refuses_the_save(caplog, slots):
             self.jobs.extend(jobs)
 
     machine = after(Store, "self.jobs.append(1); self.cache[1] = self.forgotten = 1")
-    assert machine.save() is None and "after a load, the attribute forgotten would differ" in caplog.text
+    assert machine.save() and machine.save()
+    assert re.findall(r"loses the changes of the attributes (.*?)\.", caplog.text) == ["['forgotten']"]
 
 
 def test_a_container_as_a_base_needs_getstate():
@@ -207,20 +205,3 @@ def test_only_states_of_one_layout_and_without_opaque_bytes_are_compared():
     assert len({0, *map(format_of, classes)}) == 1 + len(classes)
     for wrap in (bytes, lambda data: (1, data), lambda data: {"model": data}):
         assert format_of(converting(lambda self: wrap(pickle.dumps(self.data)))) == 0
-
-
-class Lists:
-    def __init__(self) -> None:
-        self.lists: list[list[int]] = []
-
-    @fairlead.write
-    def fill(self) -> None:
-        self.lists = [[k] for k in range(50_000)]
-
-
-def test_the_young_collections_skip_a_large_state_after_its_load():
-    """Each of them would pause the calls that follow a switch."""
-    machine = Machine(Lists)
-    machine.write("fill")
-    assert machine.load(machine.save())
-    assert any(one is machine.state.instance.lists for one in gc.get_objects(2)) or gc.get_freeze_count() > 0

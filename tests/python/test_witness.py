@@ -124,18 +124,19 @@ def test_a_member_that_lags_behind_a_compaction_gets_all_orders_from_the_witness
     shops.check(10)
 
 
-def test_an_edit_that_claims_the_build_serves_while_the_other_member_is_down(shops: WitnessedShops) -> None:
+def test_an_unchanged_and_a_compatible_build_serve_while_the_other_member_is_down(shops: WitnessedShops) -> None:
     begin(shops)
     shops.stop(CTRL_C, 2)
-    shops.restart(CTRL_C, 1, after("COUNT_MAX = 4", "  # For each cart."), build=shops.status(1)["build"])
-    shops.serve()
-    shops.start(2)
+    for edits, verdict in (([], "unchanged"), (after("COUNT_MAX = 4", "  # For each cart."), "passed")):
+        shops.restart(CTRL_C, 1, edits)
+        assert shops.verdict(1) == verdict
+        shops.serve()
+    shops.start(2, edits)
     shops.check(10)
 
 
 def test_the_lowest_version_rises_when_both_data_members_have_it(shops: WitnessedShops) -> None:
     edits = after("cart.key[-1])\n", "        PRICE = 12 if fairlead.command().lowest_version >= 2 else 10\n")
-    shops.options["build"] = "fixed"
     begin(shops)
     for n in shops.voters:
         shops.charges(10)

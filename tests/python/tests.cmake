@@ -21,7 +21,7 @@ file(GLOB python_tests RELATIVE ${PROJECT_SOURCE_DIR}/tests/python CONFIGURE_DEP
 foreach(file ${python_tests})
     string(REGEX REPLACE "^test_(.*)\\.py$" "python/\\1" name ${file})
     set(options WAITS)
-    if(name MATCHES "/(classes|current_types|determinism|discovery|fingerprint|generated|memory|rehearsal|state|types|values)$")
+    if(name MATCHES "/(classes|current_types|determinism|discovery|fingerprint|generated|memory|proofs|rehearsal|state|types|values)$")
         set(options "")
     elseif(name MATCHES /install) # It compiles, and runs the next two tests with another Python.
         set(options DEFERRED COST 40 LOCKS python/calls python/process) # After the process tests, which would starve it.

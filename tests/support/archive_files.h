@@ -69,7 +69,7 @@ static inline void made_log_switch(struct made_log *log, uint64_t wall_us, fl_in
     const fl_index opened = log->last + 1;
     log->roster.release = (struct fl__release_record){
         .index = opened, .opened = opened, .base = base, .void_until = void_until};
-    fl__release_record_set(&log->roster.release, opened, "");
+    fl__release_record_set(&log->roster.release, opened, FL__ALL_WRITES);
     made_log_configure(log, wall_us);
 }
 

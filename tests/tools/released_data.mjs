@@ -13,7 +13,7 @@
 // With OTHER_INITIAL_VALUES in its environment, each Python program has another __init__().
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -32,8 +32,8 @@ const home = mkdtempSync(join(tmpdir(), 'fairlead-released-'));
 const processes = [];
 const explain = () => processes.map((one, k) => `${example}-${k + 1}: ${one.stderr.slice(-1500)}`).join('\n');
 
-function startProcess(words, env = process.env, path = program) {
-  const one = start(path, words, { stdin: 'pipe', env });
+function startProcess(words, env = process.env) {
+  const one = start(program, words, { stdin: 'pipe', env });
   one.child.stdin.on('error', () => {}); // ask() reports a process that has ended.
   one.answers = createInterface(one.child.stdout)[Symbol.asyncIterator]();
   processes.push(one);
@@ -155,32 +155,8 @@ async function checkTyped() {
   await checkShops('restored', (state) => assert.deepEqual(ordersIn(state), saved));
 }
 
-// Two members have lost the first fee of 5, and replay the orders with their own. They must answer only once the third
-// member is back. The copy of the program claims the build of the archive, so that the members replay without a switch.
-async function checkGuessedFee() {
-  const copy = join(home, 'guessing.py'), members = 'n1=127.0.0.1:25767,n2=127.0.0.1:25768,n3=127.0.0.1:25769';
-  const source = readFileSync(program, 'utf8').replace('release=release', 'build="9b874192"')
-    .replace('import os\n', 'import logging, os\nlogging.basicConfig(level="INFO")\n');
-  writeFileSync(copy, source, { mode: 0o755 });
-  const directory = (name) => join(home, `guessing-${name}`);
-  for (const name of ['n1', 'n2', 'n3'])
-    execFileSync('cp', ['-a', join(home, `prices-initial-${name}`), directory(name)]);
-  for (const name of ['n2', 'n3']) {
-    for (const file of ['python-first-state', 'fairlead-checkpoint']) rmSync(join(directory(name), file));
-    writeFileSync(join(directory(name), 'lock-process'), ''); // As in a directory that a later release has made.
-    startProcess([directory(name), name, members], process.env, copy);
-  }
-  const answers = processes.map((one) => ask(one, ''));
-  await until('both members have caught up',
-    () => processes.every((one) => one.stderr.includes('is at level 18')), { explain });
-  startProcess([directory('n1'), 'n1', members], process.env, copy);
-  for (const answer of await Promise.all(answers)) assert.equal(answer, `${Array(100).fill(17).join(' ')}; 0 waiting`);
-  await stopReplicas();
-}
-
 // Each order keeps its cost, and a new order still gets the first build's fee of 5.
 async function checkPrices() {
-  if (release === '0.10.0') await checkGuessedFee();
   const clusters = [['named', 25761, 15], ['unnamed', 25764, 15], ['initial', 25767, 17]];
   for (const [kind, firstPort, firstCost] of clusters) {
     startReplicas(`prices-${kind}`, firstPort);

@@ -51,10 +51,9 @@ async function send(number, ...lines) {
 const serves = (number, query) =>
   until(`n${number} serves`, async () => !/nothing was done/.test(await send(number, query)), { explain });
 
-// Each member stops in another way.
 async function finish(number) {
-  if (number === 1) nodes[number].child.stdin.end();
-  else nodes[number].child.kill(number === 2 ? 'SIGTERM' : 'SIGINT');
+  if (number === 2 || !nodes[number].child.stdin) nodes[number].child.kill('SIGTERM');
+  else nodes[number].child.stdin.end();
   assert.equal(await nodes[number].ended, 0, explain());
 }
 
@@ -110,6 +109,7 @@ async function checkRelease() {
   startNode(2, '--release', 'two');
   await serves(1, 'get last');
   assert.deepEqual(await send(1, 'get last'), ['value 1']);
+  assert.doesNotMatch(await outputOf('doctor'), /FL4059/);
 }
 
 async function checkStore() {

@@ -197,7 +197,7 @@ static void reply_from_memory(const struct fl__admin *admin, struct fl__reply *r
     free(bytes);
 }
 
-/* An outvoted or disputed state is better than no backup only if no other voter is there. */
+/* An outvoted state is better than no backup only if no other voter is there. */
 static bool is_withheld(const struct fl_node *node)
 {
     struct fl_node_status status;
@@ -205,7 +205,7 @@ static bool is_withheld(const struct fl_node *node)
     fl_node_status(node, &status);
     for (uint32_t k = 0; k < status.peer_count; k++)
         others += status.peers[k].voter && status.peers[k].up && !status.peers[k].self;
-    return (status.outvoted != 0 || status.disputed != 0) && others > 0;
+    return status.outvoted != 0 && others > 0;
 }
 
 static void on_batch(void *context, int result, const void *batch, size_t size)
@@ -246,7 +246,7 @@ void fl__admin_backup(struct fl__admin_call *call, const struct fl__bytes *args,
     else if (arg_count > 4)
         fl__admin_refuse_arguments(call, args[1]);
     else if (is_withheld(call->admin->node))
-        fl__error(&call->reply, FL__CODE_DAMAGED, "the data of %s is quarantined, back up another node",
+        fl__error(&call->reply, FL__CODE_DAMAGED, "the data of %s is outvoted, back up another node",
                   call->admin->name);
     else if (arg_count != 4 || !fl__bytes_is(args[2], "memory"))
         inspect(call, args, arg_count, arg_count == 4 ? show_pieces : show_head);

@@ -61,7 +61,8 @@ static int sync_directory(const struct fl__join_directory *directory)
 /* The caller has the lock, and *listing has the mark. Leaves *listing up to date. */
 static int delete_node(const struct fl__join_directory *directory, struct listing *listing)
 {
-    static const char *const names[] = {"vote-1", "vote-2", FL__CHECKPOINT_NAME, FL__CHECKPOINT_NAME ".part"};
+    static const char *const names[] = {"vote-1", "vote-2", FL__CHECKPOINT_NAME, FL__CHECKPOINT_NAME ".part",
+                                        FL__REFUSED_CHECKPOINT_NAME};
     int result = delete_file(directory, FL__FILE_DELETE, IDENTITY);
     /* The order of the files between the identity and the mark does not matter, so they share one sync. */
     for (size_t k = 0; result == FL_OK && k < sizeof names / sizeof *names; k++)

@@ -103,7 +103,7 @@ static void describe_full_disks(const struct fl_node_status *node, char *out, si
 const char *fl__overview_state_trouble(const struct fl_node_status *node,
                                        const struct fl__machine_report *machine)
 {
-    bool has_diverged = node->outvoted != 0 || node->disputed != 0;
+    bool has_diverged = node->outvoted != 0;
     for (uint32_t k = 0; k < node->peer_count; k++)
         has_diverged |= node->peers[k].diverged != 0;
     return has_diverged                                    ? "and another member have different data"

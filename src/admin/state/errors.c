@@ -77,7 +77,6 @@ static void explain_damage(struct fl__reply *reply, const struct fl__error_sourc
         fl__error(reply, FL__CODE_DAMAGED, "%s is %s, ask another node; %s", source->name,
                   status.is_refused      ? "refused by the other members"
                   : status.outvoted != 0 ? "out of service until its outvoted data is replaced"
-                  : status.disputed != 0 ? "out of service while its data differs from that of another node"
                                          : "out of service",
                   what);
         return;

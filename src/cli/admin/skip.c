@@ -5,9 +5,6 @@
  *
  * An entry whose results differ from those that callers got is never skipped, but may be accepted. So may
  * a cut: the switch to a new release from a checkpoint that lacks the last writes. */
-#include "base/acceptance.h"
-#include "cli/admin/accept_file.h"
-#include "cli/admin/keep_state.h"
 #include "cli/common/advice.h"
 #include "cli/common/cli.h"
 #include "cli/common/message.h"
@@ -106,10 +103,11 @@ static int ask_stopped_nodes(struct skipping *skipping, const char *way)
     return FL__EXIT_OK;
 }
 
-static bool is_confirmed(const struct fl__settings *settings, const char *question)
+static bool is_agreed(struct skipping *skipping, const char *question)
 {
+    skipping->agreed = skipping->entry;
     fflush(stdout);
-    if (fl__settings_flag(settings, "yes"))
+    if (fl__settings_flag(&skipping->call->settings, "yes"))
         return true;
     if (isatty(STDIN_FILENO) != 1) {
         fl__say_error(FL__CODE_USAGE, "nothing was changed: confirmation needs a terminal");
@@ -120,12 +118,6 @@ static bool is_confirmed(const struct fl__settings *settings, const char *questi
         return true;
     fprintf(stderr, "Nothing was changed.\n");
     return false;
-}
-
-static bool is_agreed(struct skipping *skipping, const char *question)
-{
-    skipping->agreed = skipping->entry;
-    return is_confirmed(&skipping->call->settings, question);
 }
 
 /* ------------------------------------------------------------------------------------------------ waiting */
@@ -188,18 +180,6 @@ static bool say_still_applying(const struct skipping *skipping)
     return is_said;
 }
 
-/* A member that has caught up by a snapshot has run fewer writes again, so the highest count is shown. */
-static void say_changes(const struct fl__survey *survey)
-{
-    const struct fl__view *most = survey->views;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        if (view->answers && view->rerun > most->rerun)
-            most = view;
-    if (most->answers && most->rerun > 0)
-        printf("%s " FL__RERUN_TEXT "\n", most->name,
-               FL__RERUN_NUMBERS(most->rerun, most->rerun_recorded, most->rerun_changed));
-}
-
 static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
 {
     const struct fl__fatal_entry *entry = &skipping->entry;
@@ -219,8 +199,6 @@ static int say_outcome(struct skipping *skipping, const struct fl__view *lost)
         fl__say_fact("do", "fairlead doctor%s", skipping->options);
         return FL__EXIT_UNKNOWN;
     }
-    if (skipping->is_cutting || skipping->is_accepting)
-        say_changes(skipping->survey);
     printf("done: %s past entry %s\n",
            skipping->is_cutting ? "the new release is" : "all nodes that answer are", skipping->index);
     if (next == 0)
@@ -502,34 +480,16 @@ static int choose(struct skipping *skipping)
     return entry->passed[0] != '\0' ? copy(skipping) : skip_everywhere(skipping);
 }
 
-static bool is_choice_confirmed(const struct fl__command_line *call)
-{
-    return is_confirmed(&call->settings, "Keep this data?");
-}
-
 static int act(struct fl__survey *survey, const struct fl__asker *asker, const struct fl__command_line *call)
 {
     uint64_t index = 0;
     struct skipping skipping = {.call = call, .survey = survey, .asker = asker};
     (void)fl__value_count(call->arguments[0], &index);
-    if (fl__settings_text(&call->settings, "keep") != NULL)
-        return fl__keep_state(survey, asker, call, index, is_choice_confirmed);
     snprintf(skipping.index, sizeof skipping.index, "%" PRIu64, index);
     fl__advice_cluster(&call->settings, skipping.options, sizeof skipping.options);
     fl__fatal_entry_find(survey, index, &skipping.entry);
     const struct fl__view *waiting = skipping.entry.stopped[0] == '\0' ? find_cut(survey) : NULL;
     return waiting != NULL ? accept_cut(&skipping, waiting) : choose(&skipping);
-}
-
-static int accept_in_directory(const struct fl__settings *settings, const char *directory, fl_index index)
-{
-    printf("The member in %s runs the writes from entry %" PRIu64
-           " on again, with its new program.\n" ACCEPT_RISK,
-           directory, index);
-    printf("  or     to keep the data as it is, start the previous program once more\n");
-    if (!is_confirmed(settings, "Run these writes with the new program?"))
-        return FL__EXIT_REFUSED;
-    return fl__accept_file_leave(directory, index, fl__settings_number(settings, "timeout"));
 }
 
 static int run_skip(const struct fl__command_line *call)
@@ -541,20 +501,11 @@ static int run_skip(const struct fl__command_line *call)
                      FL__CLUSTER_OPTIONS(&call->settings));
         return FL__EXIT_USAGE;
     }
-    const bool accepts = fl__settings_flag(&call->settings, "accept");
-    const bool retries = fl__settings_flag(&call->settings, "retry");
-    const bool keeps = fl__settings_text(&call->settings, "keep") != NULL;
-    if (accepts + retries + keeps > 1) {
-        fl__say_error(FL__CODE_USAGE, "%s and %s exclude each other", accepts ? "--accept" : "--retry",
-                      keeps ? "--keep" : "--retry");
+    if (fl__settings_flag(&call->settings, "accept") && fl__settings_flag(&call->settings, "retry")) {
+        fl__say_error(FL__CODE_USAGE, "--accept and --retry exclude each other");
         fl__say_fact("do", "leave out one of them");
         return FL__EXIT_USAGE;
     }
-    const char *directory = fl__settings_text(&call->settings, "dir");
-    const bool names_member =
-        fl__settings_text(&call->settings, "node") == NULL && fl__accept_file_fits(directory);
-    if (names_member && accepts)
-        return accept_in_directory(&call->settings, directory, index);
     return fl__survey_act(call, 0, act);
 }
 
@@ -565,10 +516,6 @@ static const struct fl__option skip_options[] = {
     {.name = "accept",
      .kind = FL__FLAG,
      .help = "do not skip: let a changed program change acknowledged data"},
-    {.name = "keep",
-     .kind = FL__NAME,
-     .value = "NODE",
-     .help = "do not skip: where no majority decides, this node's data replaces that of the others"},
     {.name = "force", .kind = FL__FLAG, .help = "even if an acknowledged write may be lost"},
     {.name = "yes", .kind = FL__FLAG, .help = "do not ask for confirmation"},
     ROWS_CLUSTER("30s"),
@@ -593,11 +540,7 @@ const struct fl__verb fl__verb_skip = {
         "have more memory now.\n\n"
         "A replica of the library can also stop because its program computes other results than callers got. Such "
         "an entry is never skipped. Start a corrected program, or use --accept, which changes acknowledged data. "
-        "--accept also lets a new release run the last writes of an old one that was killed before it saved them. "
-        "With --accept, --dir may name the data directory of one member, which needs no admin port and may be stopped.\n\n"
-        "If the data of nodes differs and no majority decides, they refuse requests. `fairlead doctor` then names an "
-        "entry for each of them, with which --keep chooses that node's data. For a replica without an admin port, "
-        "--accept with that entry and that member's --dir does the same.\n\n"
+        "--accept also lets a new release run the last writes of an old one that was killed before it saved them.\n\n"
         "Exit: 0 done, 1 refused, 3 there is no leader, 4 no node answers, 5 done, but a later entry cannot "
         "be applied either, 6 the outcome is unknown, or not all nodes are past the entry yet.",
 };

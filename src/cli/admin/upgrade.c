@@ -3,7 +3,7 @@
  *
  * The JSON form is one object:
  *     state        "complete", "ready" (all members know a higher level), "waiting" (for the members in
- *                  `old`, or for replicas to have one build)
+ *                  `old`)
  *     level        the one in use; level_known: the highest that a member knows
  *     old          the names of the members that know no higher level than the one in use, or whose
  *                  version nobody knows
@@ -78,10 +78,11 @@ static int say_old_members(const struct fl__survey *survey, const struct fl__com
 static int print_json(const struct fl__survey *survey, int code)
 {
     const uint64_t level = fl__survey_leader(survey)->level;
-    const bool is_open = level < highest_level(survey);
-    const bool waits = count_old(survey) > 0 || (is_open && code == FL__EXIT_REFUSED);
     cJSON *json = cJSON_CreateObject();
-    cJSON_AddStringToObject(json, "state", waits ? "waiting" : is_open ? "ready" : "complete");
+    cJSON_AddStringToObject(json, "state",
+                            count_old(survey) > 0           ? "waiting"
+                            : level < highest_level(survey) ? "ready"
+                                                            : "complete");
     fl__json_add_number(json, "level", level != 0, level);
     fl__json_add_number(json, "level_known", highest_level(survey) != 0, highest_level(survey));
     cJSON *old = cJSON_AddArrayToObject(json, "old"), *members = cJSON_AddArrayToObject(json, "members");
@@ -225,6 +226,6 @@ const struct fl__verb fl__verb_upgrade = {
         "`upgrade check` shows what is still missing. `upgrade finish` waits neither for the ten minutes nor "
         "for nodes that are down. If the nodes have the setting `upgrade = manual`, only that command raises "
         "the level.\n\n"
-        "Exit: 0 done, or nothing is missing, 1 a node runs an older version or replicas have different builds, 3 there is no leader, 4 the leader is out of reach, "
+        "Exit: 0 done, or nothing is missing, 1 a node runs an older version, 3 there is no leader, 4 the leader is out of reach, "
         "6 the outcome of `finish` is unknown.",
 };

@@ -4,11 +4,7 @@
  *     files    3 backups, 1,204 files of entries
  *     period   2027-01-02T03:00:01.250Z to 2027-01-03T11:20:07.031Z, entries 5 to 61200
  *     gap      the entries 61201 to 61950 are missing or damaged
- *     period   2027-01-03T11:26:40.118Z to 2027-01-04T13:07:00.900Z, entries 61953 to 84130
- *
- * Each period of a replica is followed by its builds:
- *
- *     build    spring 1a2b3c4d, for a restore that ends at the entries 5 to 61200 */
+ *     period   2027-01-03T11:26:40.118Z to 2027-01-04T13:07:00.900Z, entries 61953 to 84130 */
 #include "cli/backup/archive_report.h"
 
 #include "cli/backup/backup_json.h"
@@ -48,32 +44,6 @@ static void judge(struct report *report, const struct fl__history *history)
     report->has_damage |= history->problem_count > 0;
 }
 
-static void print_builds(const struct fl__history *history, const struct fl__restore_period *period)
-{
-    for (fl_index first = period->first, last; first <= period->last; first = last + 1) {
-        const char *label = fl__restore_build_at(history, first);
-        last = fl__restore_build_end(history, first, period->last);
-        if (label[0] != '\0')
-            printf("build    %s, for a restore that ends at the entries %" PRIu64 " to %" PRIu64 "\n", label,
-                   first, last);
-    }
-}
-
-static void add_builds(cJSON *builds, const struct fl__history *history,
-                       const struct fl__restore_period *period)
-{
-    for (fl_index first = period->first, last; builds != NULL && first <= period->last; first = last + 1) {
-        const char *label = fl__restore_build_at(history, first);
-        last = fl__restore_build_end(history, first, period->last);
-        if (label[0] == '\0')
-            continue;
-        cJSON *item = fl__json_add_element(builds);
-        fl__json_add_text(item, "build", label);
-        fl__json_add_integer(item, "first", first);
-        fl__json_add_integer(item, "last", last);
-    }
-}
-
 static void print_cluster(const struct fl__opened_history *opened)
 {
     const struct fl__history *history = opened->history;
@@ -86,7 +56,6 @@ static void print_cluster(const struct fl__opened_history *opened)
                history->span_count == 1 ? "" : "s");
     while (fl__restore_next_period(history, &period)) {
         printf("period   %s\n", fl__restore_period_text(&period, text));
-        print_builds(history, &period);
         if (period.last < history->claimed)
             printf("gap      %s\n", fl__restore_gap_text(history, &period, gap));
     }
@@ -117,7 +86,6 @@ static void add_cluster(cJSON *clusters, const struct fl__opened_history *opened
         fl__json_add_number(item, "first_us", period.first_us != 0, period.first_us);
         fl__json_add_number(item, "last_us", period.last_us != 0, period.last_us);
         cJSON_AddBoolToObject(item, "gap_follows", is_followed_by_gap(history, &period));
-        add_builds(cJSON_AddArrayToObject(item, "builds"), history, &period);
     }
     cJSON *problems = cJSON_AddArrayToObject(json, "problems");
     for (uint32_t k = 0; problems != NULL && k < history->problem_count; k++)

@@ -26,7 +26,6 @@ cJSON *fl__backup_json(const char *file, const struct fl__backup_facts *facts)
     if (facts->is_compressed)
         fl__json_add_integer(json, "unpacked_size", backup->file_size);
     fl__json_add_text(json, "application", backup->application);
-    fl__json_add_text(json, "build", backup->build);
     cJSON_AddBoolToObject(json, "embedded", facts->is_embedded);
     fl__json_add_integer(json, "state_size", backup->size);
     fl__json_add_number(json, "keys", !facts->is_embedded, contents->keys);

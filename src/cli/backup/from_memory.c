@@ -91,7 +91,7 @@ bool fl__fetch_from_memory(struct fl__nodes *nodes, struct fl__state_reader read
             nodes->views[source]->name);
     if (fl__view_is_disputed(nodes->views[source]))
         fprintf(stderr, "warning: the %s of that node is known to differ from that of other members\n",
-                fl__view_set_aside_at(nodes->views[source]) != 0 ? "data" : "log");
+                nodes->views[source]->outvoted != 0 ? "data" : "log");
     else if (highest > nodes->views[source]->applied)
         fprintf(
             stderr,

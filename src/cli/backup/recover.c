@@ -97,12 +97,8 @@ static void explain_entries(const struct fl_remains *remains)
         tell("", "the last one is not known to be committed here; it is kept");
     else if (open > 0)
         tell("", "the last %s are not known to be committed here; they are kept", FL__COUNT_TEXT(open));
-    if (remains->build[0] != '\0')
-        tell("build", "the data needs the build %s. Another build does not replay its writes",
-             remains->build);
     if (remains->outvoted > 0)
-        tell("wrong",
-             "other members had other data up to entry %s; use another member or a backup if you can",
+        tell("wrong", "a majority had other data after entry %s; use another member or a backup if you can",
              FL__COUNT_TEXT(remains->outvoted));
     if (remains->damaged > 0)
         tell("lost", "entry %s and all after it: they are damaged here", FL__COUNT_TEXT(remains->damaged));

@@ -300,10 +300,6 @@ static void say_backup_restored(const struct restoring *restoring, const struct 
            FL__DATE_TEXT(facts->head.wall_us));
     if (facts->is_embedded) {
         printf("\nIt is the first node of the new cluster %s.\n", id);
-        if (facts->head.build[0] != '\0')
-            printf(
-                "  build  the cluster ran the build %s. Any build that can load the state may start with it\n",
-                facts->head.build);
         say_embedded_steps(restoring);
     } else {
         printf(" It is the first node of the new cluster\n%s.\n", id);
@@ -382,9 +378,6 @@ static int restore_source(const struct fl__command_line *call, struct fl__restor
     fl__restore_source_warn(source);
     printf("%s replays these entries when it starts. It is the first node of the new cluster\n%s.\n",
            restoring->name, id);
-    const char *build = fl__restore_source_build(source);
-    if (build[0] != '\0')
-        printf("  build  the data needs the build %s. Another build does not replay its writes\n", build);
     if (is_embedded)
         say_embedded_steps(restoring);
     else

@@ -319,11 +319,6 @@ bool fl__restore_source_run(struct fl__restore_source *source, const struct fl_b
 
 /* ------------------------------------------------------------------------------------------------ telling */
 
-const char *fl__restore_source_build(const struct fl__restore_source *source)
-{
-    return fl__restore_build_at(source->opened.history, source->plan.last);
-}
-
 static uint64_t date_of_last(const struct fl__restore_source *source)
 {
     return source->kept.is_known ? source->kept.wall_us : source->plan.base->wall_us;
@@ -425,7 +420,6 @@ cJSON *fl__restore_source_json(const struct fl__restore_source *source)
     cJSON_AddStringToObject(json, "cluster_id", FL__ID_TEXT(history->cluster.id));
     fl__json_add_text(json, "base", plan->base->name != NULL ? plan->base->name : "");
     fl__json_add_integer(json, "base_index", plan->base->index);
-    fl__json_add_text(json, "build", fl__restore_source_build(source));
     kept.wall_us = date_of_last(source);
     add_entry(json, "last_kept", plan->last, &kept);
     if (plan->asked < history->claimed)

@@ -35,8 +35,6 @@ void fl__restore_source_members(const struct fl__restore_source *source, struct 
 /* Creates the node's directory. `beginning` has one member. If its `opened` refuses, nothing is printed. */
 bool fl__restore_source_run(struct fl__restore_source *source, const struct fl_beginning *beginning,
                             char cluster_id[33]);
-/* The release and the build that a replica needs for the restored entries. Empty: the source names none. */
-const char *fl__restore_source_build(const struct fl__restore_source *source);
 /* These two say what was restored: the base, the last kept entry, and the first dropped one. */
 void fl__restore_source_print(const struct fl__restore_source *source);
 struct cJSON *fl__restore_source_json(const struct fl__restore_source *source);

@@ -113,8 +113,6 @@ static void print_backup(const struct fl__backup_facts *facts)
         printf("holds    %s\n", FL__CONTENTS_TEXT(facts));
     else
         printf("keys     %s\n", FL__COUNT_TEXT(contents->keys));
-    if (backup->build[0] != '\0')
-        printf("build    %s\n", backup->build);
     for (unsigned k = 0; k < 16 && contents->in_databases[0] != contents->keys; k++)
         if (contents->in_databases[k] > 0)
             printf("         %s in database %u\n", FL__COUNT_TEXT(contents->in_databases[k]), k);

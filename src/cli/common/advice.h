@@ -19,6 +19,10 @@ bool fl__shell_finds(const char *name);
 bool fl__machine_has_deployed_node(const char *root);
 /* The text, in which each command "fairlead VERB" begins with that instead. Returns `out`. */
 char *fl__advice(const char *text, char *out, size_t size);
+/* A text as one word for a shell: quoted if it has to be. Returns `out`. */
+char *fl__shell_word(const char *text, char *out, size_t size);
+/* The same; the word lasts until the end of the enclosing block. */
+#define FL__SHELL_WORD(text) fl__shell_word(text, (char[FL__WORD_SIZE]){0}, FL__WORD_SIZE)
 /* Appends " --NAME VALUE" if the option stood on the command line: the next command needs it again. Returns
  * `out`. */
 char *fl__advice_option(const struct fl__settings *settings, const char *name, char *out, size_t size);

@@ -162,8 +162,9 @@ enum fl__cli_code {
     FL__CODE_TWO_VOTERS = 4056,         /* There are two voters. */
     FL__CODE_MACHINE_FAILS = 4057,      /* A node cannot save or load its state, or another callback fails. */
     FL__CODE_STANDS_BY = 4058,          /* A replica waits for the switch to a new release. */
+    FL__CODE_VERDICT = 4059,            /* A replica serves, although its replay was not confirmed. */
     FL__CODE_SCRIPTS_DIFFER = 4060,     /* The nodes' builds run scripts differently. */
-    FL__CODE_BUILDS_DIFFER = 4061,      /* Replicas have builds that keep them from going on. */
+    FL__CODE_BUILDS_DIFFER = 4061,      /* Replicas serve with different builds of their program. */
     FL__CODE_CLIENT_PORT = 4062,        /* A node runs, but its Redis port is blocked. */
     FL__CODE_NOT_JOINED = 4063,         /* A node in --members has not joined the cluster. */
     FL__CODE_MAYBE_REMOVED = 4064,      /* A node in --members is no member, and may have been removed. */

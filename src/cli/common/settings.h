@@ -8,12 +8,11 @@
 
 #include <fairlead/server.h>
 
-#include "base/shell_word.h"
-
 struct fl__option;
 
 #define FL__OPTIONS_MAX 64
 #define FL__REDIS_SETTINGS_MAX 256
+#define FL__WORD_SIZE 4200 /* Room for a path, quoted. */
 #define FL__ADVICE_SIZE 8192
 
 enum fl__origin { FL__FROM_DEFAULT, FL__FROM_FILE, FL__FROM_ENVIRONMENT, FL__FROM_COMMAND_LINE };

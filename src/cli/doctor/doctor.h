@@ -223,7 +223,7 @@ fl__node_rule fl__rules_machine_history;
 
 /* ----------------------------------------------------- the builds of a replica's program (rules_builds.c) */
 
-fl__node_rule fl__rules_builds_starting, fl__rules_builds_standby, fl__rules_builds_doubt;
+fl__node_rule fl__rules_builds_starting, fl__rules_builds_standby, fl__rules_builds_replay;
 fl__cluster_rule fl__rules_builds_differ;
 
 /* --------------------------------------------------------- reported faults (rules_faults.c, rules_sync.c) */

@@ -106,7 +106,6 @@ static void say_remedy(const struct fl__exam *exam, const struct fl__fatal_entry
             fl__finding_say(out, "or", "copy the state of %s: %s%s", entry->passed, skip, options);
         fl__finding_say(out, "or", "accept the new results, which changes acknowledged data: %s --accept%s",
                         skip, options);
-        fl__finding_say(out, "or", FL__RESULTS_MAY_VARY);
         return;
     }
     if (has_copy)

@@ -15,8 +15,6 @@ struct fl__survey;
 
 #define FL__NAMES_SIZE ((size_t)FL_MEMBERS_MAX * (FL_NAME_MAX + 2))
 #define FL__OTHER_RESULTS "the program now computes other results than callers were told. Nothing is lost"
-#define FL__RESULTS_MAY_VARY                                                                                 \
-    "if they vary harmlessly, set results_may_vary in C, or stops_if_results_differ=False in Python"
 
 /* The members as they stand towards one entry. Each is a list of names, "n1, n2"; empty: nobody. */
 struct fl__fatal_entry {

@@ -146,8 +146,8 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
                 "it is not known which is wrong: among the nodes compared, neither state is more common");
         if (!difference->is_judged && exam->survey.witnesses > 0)
             fl__finding_say(out, "",
-                            "a witness has no state, and cannot decide. If rebuilding their states does not "
-                            "help, find out from your application which one is right");
+                            "a witness has no state, and cannot decide. So the cluster repairs neither node: "
+                            "find out from your application which one is right");
         say_keys(out, difference, is_embedded);
         if (difference->is_in_log)
             fl__finding_say(out, "", "to compare the logs: %s log --diff%s", exam->program, exam->options);
@@ -155,10 +155,6 @@ static void find_different_states(const struct fl__exam *exam, struct fl__findin
             continue; /* The finding about its quarantine has the advice. */
         if (is_embedded && !difference->is_in_log)
             fl__finding_say(out, "do", "check that your program's writes use no clock and no random numbers");
-        if (fl__view_set_aside_at(&exam->survey.views[difference->one]) != 0 &&
-            fl__view_set_aside_at(&exam->survey.views[difference->other]) != 0)
-            continue; /* The findings about their quarantines say how to choose. */
-        /* The nodes still serve: they wait for another report, or are of version 0.11.0. */
         const bool needs_replacing = difference->is_in_log || is_embedded;
         if (needs_replacing && !difference->is_judged) /* The address of either may be its own. */
             fl__finding_say(out, "do", "%s", how_to_replace_wrong(&exam->survey));
@@ -570,10 +566,10 @@ static const struct {
     {.of_node = fl__absence_restarts},
     {.of_node = fl__rules_members_namesakes},
     {.of_cluster = fl__rules_members_two_voters},
-    {.of_cluster = fl__rules_builds_differ},
     {.of_node = fl__rules_builds_starting},
     {.of_node = fl__rules_builds_standby},
-    {.of_node = fl__rules_builds_doubt},
+    {.of_node = fl__rules_builds_replay},
+    {.of_cluster = fl__rules_builds_differ},
     {.of_node = fl__rules_faults},
     {.of_cluster = fl__rules_disk_full},
     {.of_node = fl__rules_machine_history},

@@ -555,8 +555,7 @@ void fl__absence_no_leader(const struct fl__exam *exam, struct fl__findings *out
         (survey->leader < survey->count && fl__fatal_entry_next(survey) != 0) ||
         (fl__survey_leader(survey) != NULL && fl__findings_include(out, FL__CODE_STANDS_BY, 0)))
         return;
-    const uint64_t waits = FL__FAULT(BELOW_FLOOR) | FL__FAULT(BUILD_UNDECIDED);
-    if (fl__survey_leader(survey) != NULL && fl__view_has(fl__survey_leader(survey), waits))
+    if (fl__survey_leader(survey) != NULL && fl__view_has(fl__survey_leader(survey), FL__FAULT(BELOW_FLOOR)))
         return; /* The leader's own finding has the cause, and no node or link is at fault. */
     const char *why = strchr(survey->verdict, ' ') + 1; /* Without its first word. */
     fl__finding_add(out, FL__PROBLEM, FL__CODE_UNAVAILABLE, "the cluster is unavailable: %s", why);

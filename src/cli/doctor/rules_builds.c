@@ -4,10 +4,7 @@
 #include "cli/doctor/doctor.h"
 #include "cli/query/build_state.h"
 
-#include <inttypes.h>
 #include <string.h>
-
-#define FIXED_BUILD "set the option `build` to the same text on all members, such as the commit's id"
 
 static bool serves(const struct fl__survey *survey, const struct fl__view *view)
 {
@@ -22,14 +19,6 @@ static bool does_any_serve(const struct fl__survey *survey)
     return false;
 }
 
-static bool does_other_build_serve(const struct fl__survey *survey, const struct fl__view *standby)
-{
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        if (serves(survey, view) && strcmp(view->build, standby->build) != 0)
-            return true;
-    return false;
-}
-
 /* ------------------------------------------------------------------------------ members that do not serve */
 
 /* A member's start is also a lag, so this finding has that code, and takes the place of the general one. */
@@ -39,10 +28,8 @@ void fl__rules_builds_starting(const struct fl__exam *exam, const struct fl__vie
     const struct fl__build_status status = fl__build_status_of(&exam->survey, view);
     if (status.state != FL__BUILD_STATE_STARTING)
         return;
-    if (fl__findings_include(out, FL__CODE_BUILDS_DIFFER, out->subject))
-        return; /* That finding has the cause for all members. */
     fl__finding_add(out, FL__WARNING, FL__CODE_BEHIND, "%s is starting: %s", view->name, status.reason);
-    fl__finding_say(out, "fault", "%s", fl__fault_row(FL__NODE_FAULT_BUILD_UNDECIDED)->word);
+    fl__finding_say(out, "fault", "%s", fl__fault_row(FL__NODE_FAULT_ON_TRIAL)->word);
     fl__finding_say(out, "do", "%s", status.next_step);
 }
 
@@ -76,116 +63,84 @@ void fl__rules_builds_standby(const struct fl__exam *exam, const struct fl__view
     const enum fl__gravity gravity = does_any_serve(&exam->survey) ? FL__WARNING : FL__PROBLEM;
     fl__finding_add(out, gravity, FL__CODE_STANDS_BY, "%s stands by: %s", view->name, status.reason);
     fl__finding_say(out, "do", "%s", status.next_step);
-    /* A member that always stands by looks like the first one of a rollout. */
-    if (does_other_build_serve(&exam->survey, view))
-        fl__finding_say(out, "or",
-                        "if its code is the same, and only its compiler, packages or imported "
-                        "settings differ, " FIXED_BUILD);
 }
 
 /* ------------------------------------------------------------------------------------- members that serve */
 
-/* Only a member of 0.11.0 serves although it has a cause against that. */
-void fl__rules_builds_doubt(const struct fl__exam *exam, const struct fl__view *view,
-                            struct fl__findings *out)
+static void add_changed_build(const struct fl__view *view, struct fl__findings *out)
 {
-    if (!serves(&exam->survey, view) || view->standby_cause[0] == '\0')
+    fl__finding_add(out, FL__WARNING, FL__CODE_VERDICT,
+                    "%s runs a changed build, because its trial only reports", view->name);
+    fl__finding_say(out, "now", "%s", view->verdict_detail);
+    fl__finding_say(out, "do", "check the data: the build has run acknowledged writes again");
+    fl__finding_say(out, "",
+                    "to make a changed build stand by, remove the option `trial_only_reports` in C, "
+                    "or `stops_if_results_differ=False` in Python");
+}
+
+static void add_unproven_build(const struct fl__view *view, struct fl__findings *out)
+{
+    fl__finding_add(out, FL__WARNING, FL__CODE_VERDICT, "%s serves with a build that no trial has confirmed",
+                    view->name);
+    fl__finding_say(out, "now", "%s", view->verdict_detail);
+    fl__finding_say(
+        out, "do", "if its writes have changed, check the data: the build has run acknowledged writes again");
+}
+
+static void add_nondeterminism(const struct fl__view *view, struct fl__findings *out)
+{
+    fl__finding_add(out, FL__WARNING, FL__CODE_VERDICT,
+                    "%s has replayed its log to another state, with the same build", view->name);
+    fl__finding_say(out, "now", "%s", view->verdict_detail);
+    fl__finding_say(out, "cause", "a write is not deterministic");
+    fl__finding_say(out, "do",
+                    "let no write depend on the order of a set, a clock, the environment or a file. "
+                    "Give the fix a new release name");
+}
+
+void fl__rules_builds_replay(const struct fl__exam *exam, const struct fl__view *view,
+                             struct fl__findings *out)
+{
+    if (!serves(&exam->survey, view))
         return;
-    fl__finding_add(out, FL__WARNING, FL__CODE_DIFFERENT,
-                    "%s serves a state that its replay of the log has not confirmed", view->name);
-    fl__finding_say(out, "now", "%s", view->standby_cause);
-    fl__finding_say(out, "do", "check its data: it has run acknowledged writes again");
+    if (view->verdict_detail[0] == '\0')
+        return; /* A member without a history has the verdict "none" too, but had nothing to confirm. */
+    if (strcmp(view->verdict, "changed") == 0)
+        add_changed_build(view, out);
+    else if (strcmp(view->verdict, "none") == 0)
+        add_unproven_build(view, out);
+    else if (strcmp(view->verdict, "differs") == 0)
+        add_nondeterminism(view, out);
 }
 
-/* --------------------------------------------------------------------------------------- different builds */
-
-static uint64_t find_newest_level(const struct fl__survey *survey)
-{
-    uint64_t level = 0;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        if (!fl__survey_is_gone(survey, view) && view->level_known > level)
-            level = view->level_known;
-    return level;
-}
-
-/* A member that is not upgraded yet is not compared, because its upgrade may give it another build. */
-static bool has_known_build(const struct fl__survey *survey, const struct fl__view *view)
-{
-    return view->answers && !fl__survey_is_gone(survey, view) && view->build[0] != '\0' &&
-           view->level_known == find_newest_level(survey);
-}
-
-static bool waits(const struct fl__survey *survey, const struct fl__view *view)
-{
-    const enum fl__build_state state = fl__build_status_of(survey, view).state;
-    return state == FL__BUILD_STATE_STARTING || state == FL__BUILD_STATE_STANDS_BY;
-}
-
-/* Whether two of the members that `is_compared` accepts have different builds. */
-static bool do_builds_differ(const struct fl__survey *survey,
-                             bool (*is_compared)(const struct fl__survey *, const struct fl__view *))
-{
-    const char *first = NULL;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (!has_known_build(survey, view) || !is_compared(survey, view))
-            continue;
-        if (first != NULL && strcmp(view->build, first) != 0)
-            return true;
-        first = view->build;
-    }
-    return false;
-}
-
-/* Whether a majority of the data voters may have this build. A member whose build is unknown may. */
-static bool may_have_majority(const struct fl__survey *survey, const char *build)
-{
-    unsigned voters = 0, agreeing = 0;
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
-        if (!fl__survey_counts_as_voter(survey, view) || view->is_witness)
-            continue;
-        voters++;
-        agreeing += !has_known_build(survey, view) || strcmp(view->build, build) == 0;
-    }
-    return agreeing > voters / 2;
-}
-
-/* A rollout brings one new build. With two, and no majority for either, the members may wait for good. */
-static bool do_members_wait_in_vain(const struct fl__survey *survey)
-{
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        if (has_known_build(survey, view) && may_have_majority(survey, view->build))
-            return false;
-    return do_builds_differ(survey, waits);
-}
-
+/* A switch needs a majority of the voters with one build. If each machine gives the same program a build of
+ * its own, the cluster serves today, but its next release finds no such majority. */
 void fl__rules_builds_differ(const struct fl__exam *exam, struct fl__findings *out)
 {
     const struct fl__survey *survey = &exam->survey;
-    const struct fl__view *leader = fl__survey_leading(survey);
-    const bool is_below_level = leader != NULL && leader->level < find_newest_level(survey);
-    if (do_members_wait_in_vain(survey))
-        fl__finding_add(out, does_any_serve(survey) ? FL__WARNING : FL__PROBLEM, FL__CODE_BUILDS_DIFFER,
-                        "the members have different builds, and none has a majority of the voters");
-    else if (is_below_level && do_builds_differ(survey, serves))
-        fl__finding_add(out, FL__WARNING, FL__CODE_BUILDS_DIFFER,
-                        "the members serve with different builds, so the upgrade to level %" PRIu64 " waits",
-                        find_newest_level(survey));
-    else
-        return;
-    char builds[FL_MEMBERS_MAX * (FL_NAME_MAX + sizeof leader->build + 8)] = "";
-    for (unsigned i = 0; i < survey->count; i++) {
-        const struct fl__view *view = &survey->views[i];
-        if (!has_known_build(survey, view))
+    const struct fl__view *first = NULL;
+    char builds[FL_MEMBERS_MAX * (FL_NAME_MAX + sizeof first->build + 8)] = "";
+    bool do_differ = false;
+    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++) {
+        if (!serves(survey, view))
             continue;
+        if (first == NULL)
+            first = view;
+        else if (strcmp(view->build, first->build) != 0)
+            do_differ = true;
         fl__text_append(builds, sizeof builds, ", ", "%s has %s", view->name, view->build);
-        out->last->nodes |= (uint32_t)1 << i;
     }
+    if (!do_differ)
+        return;
+    fl__finding_add(out, FL__WARNING, FL__CODE_BUILDS_DIFFER, "the members serve with different builds");
     fl__finding_say(out, "now", "%s", builds);
-    fl__finding_say(out, "do",
-                    "give all members the same option `release`, and the same program: in C, a copy of one "
-                    "executable");
+    fl__finding_say(out, "", "the next release can take over only if a majority of the voters has one build");
+    fl__finding_say(out, "do", "if a rollout is under way, finish it");
+    fl__finding_say(
+        out, "or",
+        "give all machines the same code, and in Python the same versions of Python and of each "
+        "package. Read each machine's own settings from the environment, and not from an imported "
+        "module such as settings.py");
     fl__finding_say(out, "",
-                    "in Python, the same code, and the same versions of Python and of each package. Do not "
-                    "import a machine's own settings from a module such as settings.py");
-    fl__finding_say(out, "or", "if their logic is the same, " FIXED_BUILD);
+                    "or set the option `build` to the same text on all members, such as a commit id");
 }

@@ -32,11 +32,10 @@ static const struct {
     [FL__NODE_FAULT_CANNOT_APPLY] = {FL__CODE_MACHINE_FAILS, "the state machine of ", "fails"},
     [FL__NODE_FAULT_REFUSED] = {.code = FL__CODE_PEER_REFUSED},
     [FL__NODE_FAULT_QUARANTINED] = {FL__CODE_DIFFERENT, "", "is quarantined"},
-    [FL__NODE_FAULT_DISPUTED] = {FL__CODE_DIFFERENT, "", "is quarantined"},
+    [FL__NODE_FAULT_OUTVOTED] = {FL__CODE_DIFFERENT, "", "is quarantined"},
     [FL__NODE_FAULT_LOG_DIFFERS] = {.code = FL__CODE_LOG_MISMATCH},
     [FL__NODE_FAULT_STANDING_BY] = {FL__CODE_STANDS_BY, "", "stands by"},
     [FL__NODE_FAULT_IN_DOUBT] = {.code = FL__CODE_DIFFERENT},
-    [FL__NODE_FAULT_GUESSING] = {.code = FL__CODE_DIFFERENT},
     [FL__NODE_FAULT_ENTRY_UNREADABLE] = {.code = FL__CODE_SCRUBBED},
     [FL__NODE_FAULT_DISK_HUNG] = {FL__CODE_HUNG_DISK, "the disk of ", "hangs"},
     [FL__NODE_FAULT_LOG_UNREADABLE] = {.code = FL__CODE_SCRUBBED},
@@ -72,14 +71,6 @@ void fl__rules_faults_say(struct fl__findings *out, const struct fl__exam *exam,
     fl__finding_say(out, "do", "%s", row->remedy);
 }
 
-static bool has_serving_node(const struct fl__survey *survey)
-{
-    for (const struct fl__view *view = survey->views; view < survey->views + survey->count; view++)
-        if (view->answers && !view->is_witness && !view->damaged)
-            return true;
-    return false;
-}
-
 /* Adds the steps that depend on the cluster or on the program. */
 static void say_steps(struct fl__findings *out, const struct fl__exam *exam, const struct fl__view *view,
                       enum fl__fault_id id)
@@ -94,13 +85,8 @@ static void say_steps(struct fl__findings *out, const struct fl__exam *exam, con
         fl__finding_say(out, "", "when the disk works again, %s", FL__WORDING(&exam->survey, DISK_WORKS));
     } else if (headings[id].code == FL__CODE_MACHINE_FAILS && id != FL__NODE_FAULT_CALLBACK_STUCK) {
         fl__finding_say(out, "", "keep its data directory; %s", FL__WORDING(&exam->survey, STATE_FAILS));
-    } else if (id == FL__NODE_FAULT_QUARANTINED || id == FL__NODE_FAULT_DISPUTED) {
-        if (fl__disk_fault(view) || view->snapshot_failure[0])
-            fl__causes_say(out, exam, view);
-        if (id == FL__NODE_FAULT_DISPUTED || !has_serving_node(&exam->survey))
-            fl__finding_say(out, "or",
-                            "if its data is right, or the best that is left: %s skip %" PRIu64 " --keep %s%s",
-                            exam->program, fl__view_set_aside_at(view), view->name, exam->options);
+    } else if (id == FL__NODE_FAULT_QUARANTINED && (fl__disk_fault(view) || view->snapshot_failure[0])) {
+        fl__causes_say(out, exam, view);
     }
     if ((losses >> id & 1) && exam->survey.health != FL__UNAVAILABLE)
         fl__absence_say_rejoin(out, exam, view, "", "if its data is gone for good, stop the node, and ");
@@ -128,6 +114,8 @@ static void add_fault(const struct fl__exam *exam, const struct fl__view *view, 
     else if (id == FL__NODE_FAULT_DISK_HUNG)
         fl__finding_say(out, "now", "a write or sync has been running for %s. A restart does not help",
                         FL__TIME_TEXT(view->vitals.sync_wait_us));
+    else if (id == FL__NODE_FAULT_OUTVOTED)
+        fl__finding_say(out, "now", "a majority has other data after entry %" PRIu64, view->outvoted);
     else if (row->forbids & FL__SHOW_STATE)
         fl__finding_say(out, "now", "%s", view->damage);
     if (id == FL__NODE_FAULT_FILES_LOST && view->vitals.has_files_back) {

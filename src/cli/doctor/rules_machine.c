@@ -1,7 +1,6 @@
 /* rules_machine.c - the rules of `doctor` about a state machine that fails or differs. */
 #include "cli/common/cli.h"
 #include "cli/doctor/doctor.h"
-#include "cli/doctor/fatal.h"
 #include "cli/query/wording.h"
 
 #include <inttypes.h>
@@ -81,7 +80,6 @@ void fl__rules_machine_results(const struct fl__exam *exam, const struct fl__vie
     if (view->is_in_doubt) {
         fl__rules_faults_say(out, exam, fl__fault_row(FL__NODE_FAULT_IN_DOUBT));
         fl__finding_say(out, "", "if its program has changed, start a corrected one");
-        fl__finding_say(out, "or", FL__RESULTS_MAY_VARY);
         return;
     }
     fl__finding_say(out, "cause", "unknown: wrong data, or something harmless, such as a clock in a result");
@@ -102,13 +100,6 @@ void fl__rules_machine_history(const struct fl__exam *exam, const struct fl__vie
                         view->quarantines, view->quarantines == 1 ? "" : "s");
         fl__finding_say(out, "now", "a majority had other data, so clients may have read wrong values here");
         fl__finding_say(out, "do", "if it has the file snapshot-outvoted, move that backup of its data away");
-    }
-    if (view->answers && view->disputes > 0 && fl__view_set_aside_at(view) == 0) {
-        fl__finding_add(out, FL__HINT, FL__CODE_DIFFERENT,
-                        "the data of %s was disputed %" PRIu64 " time%s since its start", view->name,
-                        view->disputes, view->disputes == 1 ? "" : "s");
-        fl__finding_say(out, "now", "another node had other data, so clients may have read wrong values");
-        fl__finding_say(out, "do", "test the memory of the machines of these nodes");
     }
     if (view->results_count > 1 && view->results_differ == 0) {
         fl__finding_add(out, FL__HINT, FL__CODE_DIFFERENT,

@@ -138,16 +138,18 @@ const struct fl_explanation fl__finding_pages[] = {
      "All nodes apply the same entries, and must have the same state after each of them. They compare their "
      "snapshots, and these two were not the same. So at least one node has wrong data. If a majority "
      "of all voters agrees on one state, a node with another one is quarantined: it answers no client until "
-     "it has fetched the majority's data, and keeps its own as the file snapshot-outvoted. Without such a "
-     "majority, as with two data nodes, the nodes that differ answer no client either. Each rebuilds its state "
-     "from an older snapshot and the log, and they serve again if their states are equal then. A replica of "
-     "the library also compares its results with those that callers got, and serves nothing while they differ.",
+     "it has fetched the majority's data, and keeps its own as the file snapshot-outvoted. Otherwise all "
+     "nodes keep working, and may return wrong data. A node that got a snapshot from another one has its "
+     "errors too. With two nodes, or if all states are different, it is impossible to determine which one is right. "
+     "Commands such as INCR and APPEND carry a difference forward. A replica of the library also compares its results "
+     "with those that callers got. A difference there may be harmless, such as a clock in a result.",
      "The memory of a machine flipped a bit, or the program has a bug. A bad disk is not the reason: damage "
      "to files is found by checksums.",
-     "A quarantined node usually repairs itself; start all nodes. If the rebuilt states differ too, find out "
-     "which is right, and choose it with the command `skip ENTRY --keep NODE` that the finding shows. If "
-     "results differ harmlessly, as with a clock in them, set results_may_vary in C, or "
-     "stops_if_results_differ=False in Python. Test the memory of the "
+     "A quarantined node repairs itself. Otherwise, "
+     "for each key that is named, read the value from a node that is right (GET, PTTL), and write it again "
+     "with SET, or delete the key. This replaces the key on all nodes. The nodes compare again with their "
+     "next snapshot, and the finding ends when the states are equal. If no key differs, but the logs do, "
+     "start the node that is wrong with an empty directory and --members. Test the memory of the "
      "machine. If it is good, please report the bug, with a copy of both data directories."},
     {FL__CODE_SCRUBBED, "warning", "a disk has damaged data",
      "Parts of what the node has stored are not as they were written. It noticed this when it started, while "
@@ -382,23 +384,28 @@ const struct fl_explanation fl__finding_pages[] = {
     {FL__CODE_STANDS_BY, "problem", "a replica stands by",
      "The member votes and stores the log, but runs no write, and its calls wait. Its data is intact. While "
      "another member serves, as during a rollout, this is only a warning.",
-     "The cluster runs another build than this member has. Each edit of the program gives a new build, and so "
-     "does another compiler or release name.",
-     "Give a majority of the voters one build, which then takes over the state. If the old build was killed while "
+     "Its program has another release name than the cluster's, or its trial has not proven that the new build "
+     "replays the log to the same state.",
+     "Give a majority of the voters one build, which then takes over the state. If the old release was killed while "
      "busy, run it once more on one member. See docs/library/changing-your-program.md."},
+    {FL__CODE_VERDICT, "warning", "a replica serves, although its replay was not confirmed",
+     "The member's replay has reached another state than its checkpoint has, or the two could not be compared.",
+     "The program's writes are not deterministic. Or the program has changed, and has opted out of trials or has "
+     "data of an older version of Fairlead. The finding has the member's reason.",
+     "Check the data, and follow the finding's advice. See docs/library/changing-your-program.md."},
     {FL__CODE_SCRIPTS_DIFFER, "problem", "the nodes compute Lua scripts differently",
      "The nodes have different hashes for a script with known answers. Every node runs each script, so some scripts "
      "leave them with different data, and an acknowledged write can be missing on the majority. The cluster goes on serving.",
      "Their builds have different processors, compilers or Lua libraries.",
      "Take a snapshot, at which a node with other data than the majority replaces its data. Then give the minority "
      "the majority's build. To change the majority's build, restore a backup: docs/server/installing.md."},
-    {FL__CODE_BUILDS_DIFFER, "problem", "replicas have different builds",
-     "A new cluster starts, and a new build takes over, only when a majority of the voters has one build. An "
-     "upgrade to level 19 waits until all data members have one. While a member serves, this is only a warning.",
-     "The machines have different code, compilers, versions of Python or packages. Or the class's module imports "
-     "a module with each machine's own settings.",
-     "Remove the differences between the machines. If their logic is the same, you can instead set the option "
-     "build to the same text on all members. See docs/library/changing-your-program.md."},
+    {FL__CODE_BUILDS_DIFFER, "warning", "replicas serve with different builds",
+     "The cluster works. But a new release takes over the state only when a majority of the voters has one build. "
+     "If the members' builds differ then too, the rollout cannot complete.",
+     "A rollout is unfinished. Or the machines have different versions of Python or of a package, or the class's "
+     "module imports a module with each machine's own settings.",
+     "Finish the rollout, or remove the differences between the machines. Otherwise set the option build to the "
+     "same text on all members. See docs/library/changing-your-program.md."},
     {FL__CODE_CLIENT_PORT, "problem", "the Redis port of a node cannot be reached",
      "The node works with the other members. But most voters, or this command, cannot connect to its Redis port, "
      "although they can connect to that of another node. If the voters see this, the node leaves the leadership to a "

@@ -3,12 +3,12 @@
 
 #include "cli/query/survey.h"
 
-/* Until the member gives a cause of its own, the table of faults supplies the texts. */
+/* Until the member has a verdict to explain, the table of faults supplies the texts. */
 static struct fl__build_status explain_wait(const struct fl__view *view, enum fl__build_state state,
                                             enum fl__fault_id fault)
 {
     const struct fl__fault_row *row = fl__fault_row(fault);
-    const char *reason = view->standby_cause[0] != '\0' ? view->standby_cause : row->cause;
+    const char *reason = view->verdict_detail[0] != '\0' ? view->verdict_detail : row->cause;
     const char *next_step = view->awaits[0] != '\0' ? view->awaits : row->remedy;
     return (struct fl__build_status){state, reason, next_step};
 }
@@ -21,9 +21,9 @@ struct fl__build_status fl__build_status_of(const struct fl__survey *survey, con
     if (fl__view_stands_by(view))
         return explain_wait(view, FL__BUILD_STATE_STANDS_BY, FL__NODE_FAULT_STANDING_BY);
     if (fl__view_is_starting(view))
-        return explain_wait(view, FL__BUILD_STATE_STARTING, FL__NODE_FAULT_BUILD_UNDECIDED);
+        return explain_wait(view, FL__BUILD_STATE_STARTING, FL__NODE_FAULT_ON_TRIAL);
     if (view->build[0] == '\0')
-        return none; /* It is no replica, or one of 0.11.0 without `release` and `build`. */
+        return none; /* A server, or a program that sets neither `release` nor `build`. */
 
     /* A member that the leader does not hear may believe for a moment that it is still ready. */
     const bool serves = view->ready && view->is_up;

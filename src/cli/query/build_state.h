@@ -12,7 +12,7 @@ struct fl__view;
 enum fl__build_state {
     FL__BUILD_STATE_NONE,
     FL__BUILD_STATE_SERVES,
-    FL__BUILD_STATE_STARTING, /* The cluster has not chosen its first build yet. */
+    FL__BUILD_STATE_STARTING, /* The build is on trial, or waits until a leader admits it. */
     FL__BUILD_STATE_STANDS_BY /* The build may not run the cluster's writes. */
 };
 

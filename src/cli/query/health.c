@@ -309,17 +309,17 @@ static const struct {
 } conditions[] = {
     [CATCHING_UP] = {"catching up", NULL, true,
                      FL__FAULT(LOADING) | FL__FAULT(NO_LEADER) | FL__FAULT(CATCHING_UP) | FL__FAULT(REMOVED)},
-    [STARTING] = {"starting", NULL, true, FL__FAULT(BUILD_UNDECIDED)},
+    [STARTING] = {"starting", NULL, true, FL__FAULT(ON_TRIAL)},
     [BELOW_FLOOR] = {"waiting for the upgrade", NULL, true, FL__FAULT(BELOW_FLOOR)},
     [LAGGING] = {"lagging", NULL, true,
                  FL__FAULT(LAGGING) | FL__FAULT(APPLIES_LATE) | FL__FAULT(READS_WAIT) |
                      FL__FAULT(PASSED_OVER)},
     [DAMAGED] = {"damaged", "damaged", false, 0},
     [STANDING_BY] = {"standing by", "stands by", true, FL__FAULT(STANDING_BY)},
-    [QUARANTINED] = {"quarantined", "quarantined", true, FL__FAULT(QUARANTINED) | FL__FAULT(DISPUTED)},
+    [QUARANTINED] = {"quarantined", "quarantined", true, FL__FAULT(QUARANTINED) | FL__FAULT(OUTVOTED)},
     [SUSPENDED] = {"suspended", "suspended", true,
                    FL__FAULT(LOAD_FAILED) | FL__FAULT(CALLBACK_STUCK) | FL__FAULT(CANNOT_APPLY) |
-                       FL__FAULT(IN_DOUBT) | FL__FAULT(GUESSING)},
+                       FL__FAULT(IN_DOUBT)},
     [HUNG] = {"with a hung disk", "disk hangs", false, FL__FAULT(DISK_HUNG)},
     [FULL] = {"with a full disk", "disk full", true, FL__FAULT(DISK_FULL)},
     [IMPAIRED] = {"impaired", "impaired", true, 0},
@@ -338,10 +338,10 @@ static enum condition own_condition(const struct fl__view *view)
     if (view->succession == FL_SUCCESSION_STOPPED)
         return SUCCEEDED;
 
-    /* A member waits for the first build before it knows a leader too. So these faults are normal. */
+    /* A trial loads states, and may begin before the member knows a leader. So these faults are normal. */
     const uint64_t of_any_start = FL__FAULT(LOADING) | FL__FAULT(NO_LEADER);
     if (fl__faults_first(fl__view_faults(view) & ~of_any_start, actions) ==
-        fl__fault_row(FL__NODE_FAULT_BUILD_UNDECIDED))
+        fl__fault_row(FL__NODE_FAULT_ON_TRIAL))
         return STARTING;
     for (enum condition k = 0; first != NULL && k < WORKING; k++)
         if (conditions[k].faults & fl__faults_parse(first->word))
@@ -426,14 +426,11 @@ static void count_voter(const struct fl__survey *survey, const struct fl__view *
 }
 
 /* No data voter works, and the cause is in their state machines, or in the cluster's level. */
-static bool is_halted(const struct fl__survey *survey, const struct tally *tally)
+static bool is_halted(const struct tally *tally)
 {
     const bool does_none_work = tally->in[WORKING] == tally->working_witnesses;
-    const unsigned halted =
-        tally->in[STOPPED] + tally->in[SUSPENDED] + tally->in[STANDING_BY] + tally->in[BELOW_FLOOR];
-    /* Only a leader chooses the first build, so without one that lack is the cause. */
-    const bool lacks_build = tally->in[STARTING] > 0 && survey->leader_seen < survey->count;
-    return does_none_work && (halted > 0 || lacks_build);
+    return does_none_work &&
+           tally->in[STOPPED] + tally->in[SUSPENDED] + tally->in[STANDING_BY] + tally->in[BELOW_FLOOR] > 0;
 }
 
 /* Witnesses and drained nodes can have a quorum and a leader, but they answer no client. */
@@ -548,7 +545,7 @@ static void judge_unavailable(struct fl__survey *survey, const struct tally *tal
         survey->is_new = true;
         judge_new(survey);
     } else {
-        const bool is_stopped = is_halted(survey, tally) && tally->running > survey->voters / 2;
+        const bool is_stopped = is_halted(tally) && tally->running > survey->voters / 2;
         const bool lacks_data = survey->leader_seen < survey->count && has_no_server(survey, tally);
         const char *why_no_data =
             tally->drained > 0 ? ", each data voter that works is drained" : ", no data voter works";
@@ -637,7 +634,7 @@ void fl__survey_judge(struct fl__survey *survey)
     append_count(extra, sizeof extra, tally.denying, "turning this command away");
     if (judge_too_old(survey))
         return;
-    const bool can_serve = !is_halted(survey, &tally) && !has_no_server(survey, &tally);
+    const bool can_serve = !is_halted(&tally) && !has_no_server(survey, &tally);
     if (is_led && survey->has_quorum && can_serve && !is_new(survey))
         judge_serving(survey, &tally, extra);
     else

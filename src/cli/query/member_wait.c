@@ -103,7 +103,7 @@ static void show(struct fl__progress *progress, const struct fl__view *view, con
     else if (!view->answers && !view->is_up)
         snprintf(text, sizeof text, "does not answer: %s", view->problem.text);
     else if (fl__view_stands_by(view))
-        snprintf(text, sizeof text, "stands by: %s", view->standby_cause);
+        snprintf(text, sizeof text, "stands by: %s", view->verdict_detail);
     else if (lag->behind == 0)
         snprintf(text, sizeof text, "has the log, and is applying it");
     else

@@ -101,8 +101,6 @@ static void read_own(const cJSON *json, struct fl__view *out)
 #include "base/status_fields.inc"
     out->answers = true;
     out->has_application_version = fl__json_has_number(json, "application_version");
-    if (out->standby_cause[0] == '\0') /* 0.11.0 has another name for it. */
-        fl__json_copy_string(json, "verdict_detail", out->standby_cause, sizeof out->standby_cause);
     out->succession = parse_succession(out->succession_word);
     (void)fl_address_split(out->peer_listen, NULL, &out->peer_port);
     fl__status_reply_cluster(json, out->cluster_id);

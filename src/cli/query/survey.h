@@ -285,7 +285,7 @@ const struct fl__view *fl__survey_find_long_entry(const struct fl__survey *surve
 /* The faults that the node reports, as in base/faults.h. */
 uint64_t fl__view_faults(const struct fl__view *view);
 bool fl__view_has(const struct fl__view *view, uint64_t faults); /* Any of them. */
-/* The node is out of service only because its data is set aside. It still votes, and stores the log. */
+/* The node is out of service only because its data is outvoted. It still votes, and stores the log. */
 bool fl__view_is_quarantined(const struct fl__view *view);
 /* The node is not ready, and has no fault of its disk or its state. So waiting may help. */
 bool fl__view_is_catching_up(const struct fl__view *view);
@@ -298,7 +298,7 @@ static inline bool fl__view_stands_by(const struct fl__view *view)
     return fl__faults_first(fl__view_faults(view), FL__SERVE) == fl__fault_row(FL__NODE_FAULT_STANDING_BY);
 }
 
-/* Its cluster has not chosen a build yet, and it has no fault that a start would not explain. */
+/* Its build is on trial or waits for its admission, and it has no fault that a start would not explain. */
 bool fl__view_is_starting(const struct fl__view *view);
 
 /* Its own results differ from those that callers got, and no stop at an entry says so. */
@@ -313,16 +313,10 @@ static inline bool fl__view_has_failing_machine(const struct fl__view *view)
     return view->answers && (view->machine_problem[0] != '\0' || view->snapshot_failed != 0);
 }
 
-/* The entry at which its state is outvoted or disputed; 0: it is neither. */
-static inline fl_index fl__view_set_aside_at(const struct fl__view *view)
-{
-    return view->outvoted != 0 ? view->outvoted : view->disputed;
-}
-
 /* Its state or its log is known to differ from that of other members. */
 static inline bool fl__view_is_disputed(const struct fl__view *view)
 {
-    return fl__view_set_aside_at(view) != 0 || fl__view_has_other_log(view);
+    return view->outvoted != 0 || fl__view_has_other_log(view);
 }
 
 #endif

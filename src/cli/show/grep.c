@@ -137,6 +137,7 @@ void fl__grep_add_json(const struct fl__grep *grep, cJSON *json)
     cJSON_AddBoolToObject(search, "complete", is_complete(grep));
     fl__json_add_integer(search, "searched", searched_count(grep));
     fl__json_add_integer(search, "unsearched", grep->unsearched_count);
+    cJSON_AddFalseToObject(search, "only_beginnings"); /* A released field is never removed. */
     cJSON *gaps = cJSON_AddArrayToObject(search, "gaps");
     for (unsigned k = 0; k < grep->gap_count; k++) {
         cJSON *gap = fl__json_add_element(gaps);

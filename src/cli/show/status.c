@@ -86,7 +86,8 @@ static void add_machine(cJSON *json, const struct fl__view *view)
     cJSON_AddBoolToObject(json, "timers_suspended", view->is_timer_skipped || view->is_deadline_invalid);
     fl__json_add_integer(json, "overruled", view->overruled);
     fl__json_add_text(json, "build", view->build);
-    fl__json_add_text(json, "standby_cause", view->standby_cause);
+    fl__json_add_text(json, "verdict", view->verdict);
+    fl__json_add_text(json, "verdict_detail", view->verdict_detail);
     fl__json_add_text(json, "awaits", view->awaits);
     fl__json_add_integer(json, "cut_at", view->cut_at);
     fl__json_add_integer(json, "checkpoint", view->checkpoint);
@@ -680,13 +681,12 @@ void fl__status_findings(const struct fl__survey *survey, const char *program, c
 
 void fl__status_notes(const struct fl__survey *survey, const char *options, FILE *out)
 {
-    static const uint32_t noted[] = {FL__CODE_CLIENT_PORT,     FL__CODE_STOPPED_AT_ENTRY,
-                                     FL__CODE_LONG_ENTRY,      FL__CODE_BUILDS_DIFFER,
-                                     FL__CODE_DIFFERENT,       FL__CODE_CLOCKS,
-                                     FL__CODE_SCRUBBED,        FL__CODE_LOST,
-                                     FL__CODE_LEFT_DRAINED,    FL__CODE_CERTIFICATE,
-                                     FL__CODE_BAD_CERTIFICATE, FL__CODE_UPGRADE,
-                                     FL__CODE_TOO_OLD,         0};
+    static const uint32_t noted[] = {
+        FL__CODE_CLIENT_PORT,  FL__CODE_STOPPED_AT_ENTRY, FL__CODE_LONG_ENTRY,
+        FL__CODE_VERDICT,      FL__CODE_BUILDS_DIFFER,    FL__CODE_DIFFERENT,
+        FL__CODE_CLOCKS,       FL__CODE_SCRUBBED,         FL__CODE_LOST,
+        FL__CODE_LEFT_DRAINED, FL__CODE_CERTIFICATE,      FL__CODE_BAD_CERTIFICATE,
+        FL__CODE_UPGRADE,      FL__CODE_TOO_OLD,          0};
     char program[FL__WORD_SIZE];
     fl__program(program);
     print_application(survey, out);

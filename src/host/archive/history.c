@@ -28,7 +28,6 @@ void fl__history_close(struct fl__history *history)
     free(history->bases);
     free(history->spans);
     free(history->switches);
-    free(history->builds);
     free(history->newest);
     free(history->directory);
     free(history);

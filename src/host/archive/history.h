@@ -22,7 +22,6 @@
 
 #include "host/archive/file_reader.h"
 #include "host/archive/format.h"
-#include "host/common/release_record.h"
 
 struct fl__entry;
 struct fl__roster;
@@ -55,12 +54,6 @@ struct fl__history_switch {
     /* The history lists each switch between `void_until` and this entry, because it had no gap there when it
      * was opened. */
     fl_index listed_until;
-};
-
-/* The build that a restore needs if it ends at the entry `first`, or later. */
-struct fl__history_build {
-    fl_index first;
-    char label[FL__BUILD_LABEL_SIZE];
 };
 
 /* A cluster that has files in an archive. */
@@ -106,8 +99,6 @@ struct fl__history {
     size_t span_count, span_capacity;
     struct fl__history_switch *switches; /* In any order. */
     size_t switch_count, switch_capacity;
-    struct fl__history_build *builds; /* In any order. Only a replica's history has them. */
-    size_t build_count, build_capacity;
     struct fl__roster
         *newest; /* The configuration with the highest index; its index is 0 if there is none. */
 

@@ -11,7 +11,6 @@
 #include "host/integrity/quarantine_record.h"
 #include "host/node/roster.h"
 #include "host/offline/backup.h"
-#include "host/offline/new_cluster.h"
 #include "host/offline/stored_log.h"
 #include "log/fingerprints.h"
 #include "log/log.h"
@@ -67,23 +66,6 @@ static void doubt_end(struct opening *opening, fl_index index)
         opening->doubtful = index;
 }
 
-/* Error: FL_ENOMEM. */
-static int add_build(struct fl__history *history, struct fl__release_record record)
-{
-    if (record.count == 0)
-        return FL_OK;
-    for (size_t k = 0; k < history->build_count; k++)
-        if (history->builds[k].first == record.index)
-            return FL_OK;
-    if (!FL__ARRAY_RESERVE(history->builds, history->build_capacity, history->build_count + 1, 4))
-        return FL_ENOMEM;
-    struct fl__history_build *build = &history->builds[history->build_count++];
-    fl__new_cluster_keep_one_build(&record);
-    build->first = record.index;
-    memcpy(build->label, record.label, sizeof build->label);
-    return FL_OK;
-}
-
 /* Notes what the configuration in opening->roster has decided. Error: FL_ENOMEM. */
 static int add_configuration(struct opening *opening)
 {
@@ -91,9 +73,8 @@ static int add_configuration(struct opening *opening)
     const struct fl__release_record *record = &opening->roster.release;
     if (opening->roster.index > history->newest->index)
         fl__roster_copy(history->newest, &opening->roster);
-    const int result = add_build(history, *record);
-    if (result != FL_OK || record->opened == 0)
-        return result;
+    if (record->opened == 0)
+        return FL_OK;
     for (size_t k = 0; k < history->switch_count; k++)
         if (history->switches[k].opened == record->opened)
             return FL_OK;
@@ -490,7 +471,7 @@ static int check_node(struct fl__history *history, struct fl_error_report *repor
     if (result != FL_OK || outvoted == 0)
         return result;
     return fl__report(report, FL_EDAMAGED,
-                      "the state in %s is outvoted or disputed, so its snapshots may be wrong\n"
+                      "the other members have outvoted the state in %s, so its snapshots are probably wrong\n"
                       "  do     use the directory of another member",
                       history->directory);
 }

@@ -4,8 +4,6 @@
 #include "host/node/roster.h"
 #include "log/log.h"
 
-#include <string.h>
-
 #define NO_ENTRY UINT64_MAX
 
 /* -------------------------------------------------------------------------------------------------- bases */
@@ -136,30 +134,6 @@ bool fl__restore_next_period(const struct fl__history *history, struct fl__resto
     next.last_us = find_last_date(history, next.last);
     *period = next;
     return true;
-}
-
-/* ------------------------------------------------------------------------------------------------- builds */
-
-const char *fl__restore_build_at(const struct fl__history *history, fl_index last)
-{
-    const struct fl__history_build *newest = NULL;
-    for (size_t k = 0; k < history->build_count; k++) {
-        const struct fl__history_build *build = &history->builds[k];
-        if (build->first <= last && (!newest || build->first > newest->first))
-            newest = build;
-    }
-    return newest ? newest->label : "";
-}
-
-fl_index fl__restore_build_end(const struct fl__history *history, fl_index first, fl_index end)
-{
-    const char *label = fl__restore_build_at(history, first);
-    for (size_t k = 0; k < history->build_count; k++) {
-        const struct fl__history_build *build = &history->builds[k];
-        if (first < build->first && build->first <= end && strcmp(build->label, label) != 0)
-            end = build->first - 1;
-    }
-    return end;
 }
 
 /* -------------------------------------------------------------------------------------------------- dates */

@@ -67,11 +67,6 @@ FL_MUST_USE int fl__restore_plan(struct fl__history *history, struct fl__restore
 /* Roughly how many bytes a restore of this plan reads. */
 uint64_t fl__restore_plan_size(const struct fl__history *history, const struct fl__restore_plan *plan);
 
-/* The label of the build that a restore up to this entry needs. Empty: the history names none. */
-const char *fl__restore_build_at(const struct fl__history *history, fl_index last);
-/* The last entry from `first` on, and up to `end`, for which that build is the same. */
-fl_index fl__restore_build_end(const struct fl__history *history, fl_index first, fl_index end);
-
 bool fl__restore_opens_release(const struct fl__history *history, fl_index index);
 /* Whether a skip or a switch in this configuration forbids a base at this entry. */
 bool fl__restore_is_void(const struct fl__roster *roster, fl_index index);

@@ -186,7 +186,7 @@ static void choose_identity(struct restoring *restoring, const struct fl_node_me
     memcpy(identity->founders[0].address, self->address, sizeof self->address);
 }
 
-/* Makes the first entry of the new cluster. It keeps the release of the restored entries, so that only the
+/* Makes the first entry of the new cluster. It keeps the release of the restored entries, so that only a
  * build of that release runs them. */
 static int make_configuration(struct restoring *restoring, struct fl__entry **out)
 {
@@ -204,7 +204,6 @@ static int make_configuration(struct restoring *restoring, struct fl__entry **ou
                                     .kind = FL_ENTRY_CONFIGURATION,
                                     .time_us = restoring->last_time_us,
                                     .origin = restoring->identity.incarnation};
-    fl__new_cluster_keep_one_build(&restoring->roster.release);
     fl__new_cluster_place(&restoring->roster, model.index);
     *out = fl__roster_to_entry(&restoring->roster, &model);
     return *out ? FL_OK : refuse(restoring, FL_ENOMEM, "the new members cannot be written to it");

@@ -17,7 +17,6 @@
 #define FL__LEVEL_INPUTS 18    /* From here on the log has all inputs of a replica's state. */
 #define FL__LEVEL_VOIDING 18   /* From here on a switch can void the last writes of the old release. */
 #define FL__LEVEL_WITNESSES 18 /* From here on a configuration can have witnesses. */
-#define FL__LEVEL_ONE_BUILD 19 /* From here on a release has exactly one build. */
 
 #define FL__DATA_VOTERS_MIN 2 /* Beside a witness. With one, the cluster stops whenever that voter does. */
 

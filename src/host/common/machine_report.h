@@ -8,7 +8,6 @@
 
 #define FL__PROBLEM_TEXT_SIZE 160
 #define FL__RESULT_SUMMARY_SIZE 100
-#define FL__STANDBY_TEXT_SIZE 896 /* For `standby_cause`, `awaits` and a directory. */
 
 /* A node without a hash, such as an older one, differs from no other. */
 static inline bool fl__script_hashes_differ(uint32_t one, uint32_t other)
@@ -48,14 +47,6 @@ static inline void fl__difference_add(struct fl__difference *first, const struct
         fl__difference_count(&first->all, later->all);
 }
 
-/* What has become of the writes that this member has run again, after an operator has accepted that. The
- * numbers count entries. The digest of an entry's results is missing if its callers were killed first. */
-struct fl__rerun_count {
-    uint64_t entries;  /* That were run again. */
-    uint64_t recorded; /* Those of them whose results the log has a digest of. */
-    uint64_t changed;  /* Those of them whose results differ from that digest. */
-};
-
 struct fl__machine_report {
     /* Is called once in each heartbeat interval. NULL: the machine is no replica. */
     void (*watch)(void *context);
@@ -72,7 +63,6 @@ struct fl__machine_report {
     fl_time_us callback_us;
     bool is_reading;                            /* Entries wait for a long read or query of a client. */
     bool is_stuck;                              /* That time has reached FL__STUCK_US. */
-    bool is_guessing;                           /* See that option in fairlead/replica.h. */
     bool is_timer_skipped, is_deadline_invalid; /* Either suspends timers: see replica/timer.h. */
 
     /* Only in a copy from fl__look_machine(). Equal states may give different snapshots; and the newest
@@ -90,12 +80,13 @@ struct fl__machine_report {
 
     /* See release/release.h. The texts may be empty. */
     char build[64];
-    char standby_cause[FL__PROBLEM_TEXT_SIZE]; /* Why it does not run. */
-    char awaits[448];                          /* Sentences that say what ends its wait. */
-    fl_index checkpoint;                       /* 0: it has none that is newer than its snapshots. */
+    char verdict[12]; /* on_trial, none, unchanged, passed, changed or differs. */
+    char verdict_detail
+        [FL__PROBLEM_TEXT_SIZE]; /* What differs, why there is no verdict, or why it stands by. */
+    char awaits[448];            /* Sentences that say what ends its wait. */
+    fl_index checkpoint;         /* 0: it has none that is newer than its snapshots. */
     fl_index cut_at; /* The first write that no checkpoint has, if a switch needs an operator; else 0. */
     bool is_cut_accepted;
-    struct fl__rerun_count rerun;
 };
 
 #endif

@@ -166,13 +166,11 @@ static void compare(struct fl_node *node, struct fl__slot *slot)
         return; /* The result for an older entry must not replace that for a newer one. */
     const struct fl__snapshot_id *theirs = find(ids_of(node, slot), own->index);
     const bool differs = !is_same_state(node, own, theirs);
-    if (differs && !comparison->differs) {
-        comparison->differs_since = own->index;
+    if (differs && !comparison->differs)
         tell_difference(node, slot, own->index);
-    } else if (!differs && comparison->differs) {
+    else if (!differs && comparison->differs)
         fl__say(&node->log, FL_LOG_INFO, "has the same state as %s again, after entry %llu",
                 slot->member.name, (unsigned long long)own->index);
-    }
     comparison->compared = own->index;
     comparison->differs = differs;
 }
@@ -262,19 +260,6 @@ void fl__compare_forget_checksums(struct fl_node *node)
     /* The new state may get checksums for entries that were sent already. The members need those too. */
     for (uint32_t k = 0; k < node->transport.slot_count; k++)
         node->transport.slots[k].replica->comparison.told_checksum = 0;
-}
-
-static void forget_before(struct fl__noted *ids, fl_index index)
-{
-    for (uint32_t k = 0; k < FL__NOTED_MAX; k++)
-        if (ids->list[k].index < index)
-            ids->list[k] = (struct fl__snapshot_id){0};
-}
-
-void fl__compare_forget_before(struct fl_node *node, fl_index index)
-{
-    forget_before(&node->compare->noted, index);
-    forget_before(&node->compare->checksums, index);
 }
 
 /* -------------------------------------------------------------------------------------------- the verdict */
@@ -398,48 +383,6 @@ struct fl__state_verdict fl__compare_take_verdict(struct fl_node *node, fl_index
     return verdict;
 }
 
-/* Whether a member that has not reported for this entry may still do so. One that has passed the entry
- * without a report asks for another marker, so it counts too. */
-static bool may_still_report(const struct fl_node *node, const struct fl__slot *slot, fl_index index)
-{
-    const bool has_state = !slot->member.is_witness && !slot->state.health.lacks_state;
-    return slot->is_up && has_state && slot->state.halt.index == 0 && !find(ids_of(node, slot), index);
-}
-
-/* What the reports that are still missing could mean for a state that has no majority yet. */
-static enum fl__standing find_prospect(const struct fl_node *node, const struct fl__snapshot_id *own)
-{
-    uint64_t may_agree[FL_MEMBERS_MAX + 1] = {0};
-    bool is_any_saving = false;
-    may_agree[fl__roster_place(&node->roster, node->identity.incarnation)] = 1;
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        if (!slot->used)
-            continue;
-        const bool is_awaited = may_still_report(node, slot, own->index);
-        if (is_awaited || holds(node, ids_of(node, slot), own))
-            may_agree[fl__roster_place(&node->roster, slot->member.id)] = 1;
-        is_any_saving |= is_awaited && slot->state.is_saving;
-    }
-    if (fl__roster_agree_on_state(&node->roster, may_agree) == 0)
-        return FL__STANDING_UNDECIDED;
-    return is_any_saving ? FL__STANDING_AWAITS_SAVE : FL__STANDING_AWAITS_REPORT;
-}
-
-enum fl__standing fl__compare_find_standing(const struct fl_node *node, fl_index index)
-{
-    const struct fl__snapshot_id *own = find(own_ids(node), index);
-    if (index < node->snapshots.quarantine.since || fl__node_is_void_at(node, index))
-        return FL__STANDING_SETTLED; /* That state has been replaced, or is about to be. */
-    for (uint32_t k = 0; k < FL__NOTED_MAX; k++) {
-        const struct fl__snapshot_id *id = &own_ids(node)->list[k];
-        if (id->index >= index && has_majority(node, id))
-            return FL__STANDING_SETTLED;
-    }
-    /* Later ids may have displaced this one while the node waited, and no majority has had any of those. */
-    return own ? find_prospect(node, own) : FL__STANDING_AWAITS_REPORT;
-}
-
 /* --------------------------------------------------------------------------------- the poll about results */
 
 /* The last entry whose results had differed on the member that computed this checksum; 0: none had. */
@@ -482,17 +425,22 @@ struct tally {
     uint64_t matches[FL_MEMBERS_MAX + 1]; /* 1: the member has computed the results that the callers got. */
     uint64_t differs[FL_MEMBERS_MAX + 1]; /* 1: the member has computed other results. */
     uint32_t voters;                      /* The voters that have reported. */
+    uint32_t equal_voters;                /* Those of them that have this node's state. */
 };
 
-static void count_report(struct tally *tally, const struct fl__roster *roster, fl_id member, bool has_matched)
+static void count_report(struct tally *tally, const struct fl__roster *roster, fl_id member, bool has_matched,
+                         bool has_same_state)
 {
     const uint32_t place = fl__roster_place(roster, member);
     if (has_matched)
         tally->matches[place] = 1;
     else
         tally->differs[place] = 1;
-    if (fl__roster_is_voter(roster, member))
-        tally->voters++;
+    if (!fl__roster_is_voter(roster, member))
+        return;
+    tally->voters++;
+    if (has_same_state)
+        tally->equal_voters++;
 }
 
 struct fl__result_poll fl__compare_poll_results(const struct fl_node *node, fl_index since)
@@ -503,7 +451,7 @@ struct fl__result_poll fl__compare_poll_results(const struct fl_node *node, fl_i
         return (struct fl__result_poll){0};
     struct fl__result_poll poll = {.index = own->index, .is_equal = has_majority(node, own)};
     struct tally tally = {0};
-    count_report(&tally, roster, node->identity.incarnation, false); /* This node's results differ. */
+    count_report(&tally, roster, node->identity.incarnation, false, true); /* This node's results differ. */
     for (uint32_t k = 0; k < node->transport.slot_count; k++) {
         const struct fl__slot *slot = &node->transport.slots[k];
         if (!slot->used || slot->member.is_witness)
@@ -516,15 +464,15 @@ struct fl__result_poll fl__compare_poll_results(const struct fl_node *node, fl_i
         /* A member with more gaps than this node proves nothing against it. */
         const bool has_matched =
             last_difference_of(id) < node->machine_report.differs && !has_fewer_gaps(node, own, id);
-        count_report(&tally, roster, slot->member.id, has_matched);
-        if (has_matched && is_same_state(node, id, own))
+        const bool has_same_state = is_same_state(node, id, own);
+        count_report(&tally, roster, slot->member.id, has_matched, has_same_state);
+        if (has_matched && has_same_state)
             poll.is_confirmed = true;
-        else if (has_matched)
-            poll.has_dissent = true; /* Its state may be another, even if the two cannot be compared. */
     }
     poll.is_contradicted = fl__roster_agree_on_state(roster, tally.matches) > 0;
     poll.is_shared = fl__roster_agree_on_state(roster, tally.differs) > 0;
     poll.is_complete = tally.voters == fl__roster_data_voters(roster);
+    poll.is_unanimous = tally.equal_voters == fl__roster_data_voters(roster);
     return poll;
 }
 
@@ -612,7 +560,7 @@ fl_time_us fl__compare_look(struct fl_node *node)
         tell_member(node, slot);
         is_disputed |= disputes(slot);
     }
-    node->transport.state.health.state_differs = is_disputed || node->snapshots.dispute.index != 0;
+    node->transport.state.health.state_differs = is_disputed;
     return on_disk->summing != 0 ? node->compare->poll_at : UINT64_MAX;
 }
 

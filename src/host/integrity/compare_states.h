@@ -6,17 +6,16 @@
  *   1. The leader appends a marker. Each member that applies the marker computes an *id* of its state: the
  *      hash of its snapshot, or a checksum that the state machine supplies. Equal states give equal ids.
  *   2. Each member sends its ids to all others.
- *   3. If two members have different ids for one entry, both report that (FL_NODE_DIVERGED). Two
+ *   3. If two members have different ids for one entry, both report that (FL_NODE_DIVERGED) and go on. Two
  *      members cannot know which of them is wrong. The report ends when a later id is the same on both.
  *   4. If a majority of all voters has the same id, that is a *verdict*. A member with another id is
  *      *outvoted*. Each member judges only itself.
- *   5. quarantine.h takes the verdict. An outvoted member serves nothing, and sends its state to no member.
- *      resync.h then replaces that state by the state of a member of the majority.
- *   6. Without a verdict, the states are *disputed*: dispute.h.
+ *   5. quarantine.h takes the verdict. An outvoted member sends its state to no member, and leaves the
+ *      leadership to others. resync.h then replaces that state by the state of a member of the majority.
  *
  * For example, A, B and C have the ids 7, 7 and 9 after entry 100. C reports a difference with A and with B,
- * and they report one with C. Only C is outvoted. If B were down, neither A nor C would be outvoted, and both
- * states would be disputed.
+ * and they report one with C. Only C is outvoted. If B were down, A and C would report their difference, but
+ * neither would be outvoted.
  *
  * Two other modules use the same ids. result_mismatch.h asks what the members have reported, when this
  * member's results differ from those that a caller got. A repair looks for a member that has a snapshot. */
@@ -44,9 +43,7 @@ void fl__compare_add_checksum(struct fl_node *node, const struct fl__snapshot_id
 const struct fl__snapshot_id *fl__compare_checksum_at(const struct fl_node *node, fl_index index);
 void fl__compare_begin_checksum(struct fl_node *node);   /* An on-disk state has just applied a marker. */
 void fl__compare_forget_checksums(struct fl_node *node); /* The state is being replaced. */
-/* Tells no member any more of the states before this entry, which may have been wrong. */
-void fl__compare_forget_before(struct fl_node *node, fl_index index);
-fl_time_us fl__compare_look(struct fl_node *node); /* Once a turn; returns when to come again. */
+fl_time_us fl__compare_look(struct fl_node *node);       /* Once a turn; returns when to come again. */
 
 struct fl__state_verdict {
     fl_index index;   /* The states were compared after this entry. 0: there is no verdict. */
@@ -59,16 +56,6 @@ struct fl__state_verdict {
  * members that have the winning state, so that a resync knows where to fetch that state. */
 struct fl__state_verdict fl__compare_take_verdict(struct fl_node *node, fl_index since);
 
-/* How this node's state stands after an entry at which a member has had another one. The worst is last. */
-enum fl__standing {
-    FL__STANDING_SETTLED,       /* A majority has had this state, then or later. Or the state is gone. */
-    FL__STANDING_AWAITS_SAVE,   /* Connected voters could still give it a majority, and one is saving. */
-    FL__STANDING_AWAITS_REPORT, /* They could, but none of them is saving. */
-    FL__STANDING_UNDECIDED,     /* They could not. */
-};
-
-enum fl__standing fl__compare_find_standing(const struct fl_node *node, fl_index index);
-
 /* What the members have reported for the newest comparison at which this node's results differed. */
 struct fl__result_poll {
     fl_index index;       /* Of that comparison; 0: there was none from `since` on. */
@@ -76,8 +63,9 @@ struct fl__result_poll {
     bool is_contradicted; /* The results of a majority match the log's digests. */
     bool is_shared;       /* The results of a majority differ from the digests, as this node's do. */
     bool is_confirmed;    /* A member whose results match the digests has this node's state. */
-    bool has_dissent;     /* A member is stopped or outvoted, or may have had another state since then. */
-    bool is_complete;     /* All voters have reported. */
+    bool is_unanimous;    /* All voters have this node's state. */
+    bool has_dissent; /* A member is stopped or outvoted, or has had another state since the difference. */
+    bool is_complete; /* All voters have reported. */
 };
 
 struct fl__result_poll fl__compare_poll_results(const struct fl_node *node, fl_index since);

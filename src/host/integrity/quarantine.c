@@ -1,15 +1,14 @@
 /* quarantine.c - begins and ends the quarantine of an outvoted state: see quarantine.h.
  *
  * Invariants:
- *   Q1  Only a node whose state is set aside has an entry from which its state is good again. For a
- *       state in memory, that entry is not before the one at which the state was outvoted.
- *   Q2  A node whose state is set aside never says that it may serve or lead, or may send that state. */
+ *   Q1  Only a node in quarantine has an entry from which its state is good again. For a state in
+ *       memory, that entry is not before the one at which the state was outvoted.
+ *   Q2  A node in quarantine never says that it may lead, or that it may send its state. */
 #include "host/integrity/quarantine.h"
 
 #include "host/common/backoff.h"
 #include "host/common/module.h"
 #include "host/integrity/compare_states.h"
-#include "host/integrity/dispute.h"
 #include "host/integrity/quarantine_record.h"
 #include "host/integrity/resync.h"
 #include "host/node/faults.h"
@@ -26,50 +25,40 @@
 #include <stdio.h>
 
 #define RESYNC_PAUSE_US 1000000u
-#define MARKER_PAUSE_US 1000000u
+/* The quarantine ends when no other voter has had a good state for so long. Voters with damaged snapshots can
+ * repair each other in that time. */
+#define NO_BETTER_STATE_US 30000000u
 
 /* ---------------------------------------------------------------------------------------------- beginning */
 
-/* BY_GAPS: the state is not wrong by a fault. An older build has saved it without the values of a field that
- * a newer build has added. That is usual in an upgrade, so it is only a warning. */
-enum cause { BY_MAJORITY, BY_GAPS, BY_CHOICE };
-
-static const struct {
-    const char *finding, *remedy;
-} causes[] = {
-    [BY_MAJORITY] = {"differs from that of a majority", "fetched the majority's state"},
-    [BY_GAPS] = {"may lack the values of a new field", "copied the state of a member that had the field"},
-    [BY_CHOICE] = {"an operator has not chosen", "fetched the chosen state"},
-};
-
-static fl_index highest(fl_index one, fl_index other)
+static const char *describe_consequence(const struct fl_node *node, bool has_gaps)
 {
-    return one > other ? one : other;
+    if (has_gaps)
+        return "it answers no client until it has copied the state of a member that had the field";
+    if (node->options.replace_outvoted_state)
+        return "it answers no client until it has fetched the majority's state";
+    return "it sends that state to no member, but still answers from it; fl_node_resync() replaces it";
 }
 
-static void begin(struct fl_node *node, fl_index index, enum cause cause)
+/* `has_gaps`: the state is not wrong by a fault. An older build has saved it without the values of a field
+ * that a newer build has added. That is usual in an upgrade, so it is only a warning. */
+static void begin(struct fl_node *node, fl_index index, bool has_gaps)
 {
     struct fl__quarantine *quarantine = &node->snapshots.quarantine;
-    const int level = cause == BY_MAJORITY ? FL_LOG_ERROR : FL_LOG_WARN;
+    const int level = has_gaps ? FL_LOG_WARN : FL_LOG_ERROR;
+    const char *finding = has_gaps ? "may lack the values of a new field" : "differs from that of a majority";
     quarantine->outvoted = index;
+    quarantine->better_seen_at = fl__node_now(node);
     fl__tell(node, level, &(struct fl_node_event){.kind = FL_NODE_OUTVOTED, .index = index},
-             "quarantines its state, which %s after entry %" PRIu64 ": it answers no client until it has %s",
-             causes[cause].finding, index, causes[cause].remedy);
+             "quarantines its state, which %s after entry %" PRIu64 ": %s", finding, index,
+             describe_consequence(node, has_gaps));
 }
 
 void fl__quarantine_open(struct fl_node *node)
 {
-    fl__quarantine_record_open(node);
-    if (node->snapshots.quarantine.outvoted != 0)
-        begin(node, node->snapshots.quarantine.outvoted, BY_MAJORITY);
-    else if (node->snapshots.dispute.index != 0)
-        fl__dispute_resume(node);
-}
-
-fl_index fl__quarantine_entry(const struct fl_node *node)
-{
-    const fl_index outvoted = node->snapshots.quarantine.outvoted;
-    return outvoted != 0 ? outvoted : node->snapshots.dispute.index;
+    node->quarantine_record->index = fl__quarantine_record_in(&node->listing, node->identity.incarnation);
+    if (node->quarantine_record->index != 0)
+        begin(node, node->quarantine_record->index, false);
 }
 
 /* Answers this node's own open requests, because their results would come from the wrong state. Commands that
@@ -91,58 +80,21 @@ static bool has_held_state_of(const struct fl_node *node, fl_index index)
 
 static void follow_verdict(struct fl_node *node, struct fl__quarantine *quarantine)
 {
-    struct fl__dispute *dispute = &node->snapshots.dispute;
-    if (dispute->is_rebuild_due)
-        return; /* The state is about to be discarded, whatever the verdict is. */
-    const fl_index since = highest(quarantine->since, dispute->index + 1);
-    const struct fl__state_verdict verdict = fl__compare_take_verdict(node, since);
+    const struct fl__state_verdict verdict = fl__compare_take_verdict(node, quarantine->since);
     if (verdict.index == 0 || verdict.index < quarantine->outvoted)
         return; /* There is no new verdict, or only one about the time before the quarantine. */
-    /* The newest verdict counts: it either confirms the quarantine, or prepares its end. */
-    if (verdict.is_outvoted)
-        quarantine->cleared = dispute->chosen = 0;
-    else if (fl__node_is_set_aside(node))
-        quarantine->cleared = verdict.index;
-    if (verdict.is_outvoted && quarantine->outvoted == 0) {
-        begin(node, verdict.index, verdict.has_gaps ? BY_GAPS : BY_MAJORITY);
-        end_requests(node);
+    if (quarantine->outvoted != 0) {
+        /* The newest verdict counts: it either confirms the quarantine, or prepares its end. */
+        quarantine->cleared = verdict.is_outvoted ? 0 : verdict.index;
+    } else if (verdict.is_outvoted) {
+        begin(node, verdict.index, verdict.has_gaps);
+        if (fl__node_is_set_aside(node))
+            end_requests(node);
     }
     /* A fetched state agrees at its own entry anyway. Only agreement at a later entry shows that the fault
      * has not returned. */
     if (!verdict.is_outvoted && verdict.index > quarantine->since)
         quarantine->pause_us = 0;
-}
-
-/* Follows what decides about a state that is set aside, apart from a majority. */
-static void follow_dispute(struct fl_node *node, struct fl__quarantine *quarantine)
-{
-    const struct fl__dispute *dispute = &node->snapshots.dispute;
-    if (dispute->is_rebuild_due || quarantine->cleared != 0)
-        return;
-    const bool is_other_chosen = fl__dispute_follow_choice(node);
-    if (quarantine->outvoted != 0)
-        return;
-    if (is_other_chosen) /* The newest snapshot stays as the evidence. */
-        begin(node, highest(dispute->index, fl__snapshot_files_newest(node).index), BY_CHOICE);
-    else
-        quarantine->cleared = fl__dispute_find_agreement(node);
-}
-
-void fl__quarantine_choose(struct fl_node *node)
-{
-    struct fl__quarantine *quarantine = &node->snapshots.quarantine;
-    struct fl__dispute *dispute = &node->snapshots.dispute;
-    fl__resync_cancel(node);
-    if (fl__node_awaits_repair(node))
-        dispute->base = dispute->index; /* The rebuild has failed, so only the disputed files are left. */
-    dispute->is_rebuild_due = false;
-    dispute->chosen = highest(node->status.last, fl__quarantine_entry(node));
-    quarantine->cleared = highest(quarantine->outvoted, dispute->index + 1);
-    quarantine->since =
-        node->applier.applied + 1; /* The earlier comparisons are what the operator overrules. */
-    quarantine->marker_at = quarantine->marker_pause_us = 0;
-    fl__say(&node->log, FL_LOG_WARN,
-            "keeps its state, which an operator has chosen. The members that have set theirs aside copy it");
 }
 
 /* ---------------------------------------------------------------------------------------------- replacing */
@@ -225,22 +177,15 @@ void fl__quarantine_installed(struct fl_node *node, fl_index index)
 
 /* ------------------------------------------------------------------------------------------------- ending */
 
-static void end(struct fl_node *node)
+/* Verdicts on entries before `since` begin no new quarantine. */
+static void end(struct fl_node *node, fl_index since, int level, const char *why)
 {
     struct fl__quarantine *quarantine = &node->snapshots.quarantine;
-    struct fl__dispute *dispute = &node->snapshots.dispute;
-    const char *why = "it has the majority's state again";
-    if (dispute->chosen != 0)
-        why = "an operator has chosen it";
-    else if (dispute->index != 0)
-        why = "the members have one state again";
-    fl__say(&node->log, FL_LOG_INFO, "ends the quarantine of its state: %s", why);
-    fl__reads_leader_changed(node); /* It is not ready until it has caught up again. */
-    fl__compare_forget_before(node, quarantine->cleared);
-    quarantine->since = highest(quarantine->since, quarantine->cleared);
+    if (fl__node_is_set_aside(node))
+        fl__reads_leader_changed(node); /* It is not ready until it has caught up again. */
     quarantine->outvoted = quarantine->cleared = 0;
-    quarantine->marker_at = quarantine->marker_pause_us = 0;
-    *dispute = (struct fl__dispute){.chosen = dispute->chosen};
+    quarantine->since = since;
+    fl__say(&node->log, level, "ends the quarantine of its state: %s", why);
 }
 
 /* A start falls back on the older snapshot if the newer one is damaged. So the quarantine ends only when the
@@ -253,7 +198,7 @@ static void maybe_end(struct fl_node *node, const struct fl__quarantine *quarant
     if (!fl__node_is_sure(node))
         return;
     if (node->snapshots.is_on_disk || oldest >= quarantine->cleared)
-        end(node);
+        end(node, quarantine->cleared, FL_LOG_INFO, "it has the majority's state again");
     else if (kept[0].index >= quarantine->cleared)
         (void)!fl__wal_keep_newest(node->wal); /* If the log is busy, the next turn asks again. */
 }
@@ -270,12 +215,31 @@ static bool is_cleared(const struct fl_node *node, const struct fl__quarantine *
     return is_saving || fl__snapshot_files_newest(node).index >= quarantine->cleared;
 }
 
+/* Only a voter that is connected, and says that it has no good state, certainly has no better one. */
+static bool may_better_state_exist(struct fl_node *node)
+{
+    if (!node->raft)
+        return true; /* The node does not know the voters yet. */
+    for (uint32_t k = 0; k < node->roster.count; k++) {
+        const fl_id id = node->roster.members[k].id;
+        if (id == node->identity.incarnation || !fl__roster_is_voter(&node->roster, id))
+            continue;
+        if (node->roster.members[k].is_witness)
+            continue; /* It has no state. */
+        const struct fl__slot *slot = fl__transport_slot(&node->transport, id);
+        const bool has_no_good_state = slot && slot->is_up && slot->state.health.lacks_state;
+        if (!has_no_good_state)
+            return true;
+    }
+    return false;
+}
+
 /* -------------------------------------------------------------------------------------------------- turns */
 
 /* Marks the snapshot with the wrong state, so that it is renamed instead of deleted, for the operator. */
 static void choose_evidence(struct fl_node *node, struct fl__quarantine *quarantine)
 {
-    if (quarantine->outvoted == 0 || node->snapshots.dispute.chosen != 0 || node->snapshots.is_on_disk)
+    if (!fl__node_is_set_aside(node) || node->snapshots.is_on_disk)
         return;
     if (fl__free_space_is_short(node))
         quarantine->evidence = 0; /* The log needs the space more. */
@@ -285,33 +249,26 @@ static void choose_evidence(struct fl_node *node, struct fl__quarantine *quarant
         quarantine->evidence = quarantine->outvoted;
 }
 
-/* A state that stays needs a marker: for its comparison, or for the snapshot that ends its quarantine. */
-static void maybe_ask_for_marker(struct fl_node *node, struct fl__quarantine *quarantine)
+/* The verdicts up to the applied entry still say that the state is wrong, so only later ones count. */
+static void keep_last_state(struct fl_node *node)
 {
-    if (quarantine->cleared == 0 && !fl__dispute_needs_comparison(node))
-        return;
-    if (node->snapshots.dispute.is_rebuild_due || !fl__node_is_sure(node) || !fl__reads_is_ready(node))
-        return; /* The node would miss the marker, or may still find one in its log. */
-    if (node->now < quarantine->marker_at || node->snapshots.is_requested || node->snapshots.is_saving)
-        return;
-    quarantine->marker_pause_us = fl__backoff(quarantine->marker_pause_us, MARKER_PAUSE_US);
-    quarantine->marker_at = node->now + quarantine->marker_pause_us;
-    fl__marker_request_make(node);
+    end(node, node->applier.applied + 1, FL_LOG_WARN, "it may be wrong, but no other voter has a better one");
 }
 
 static void advance(struct fl_node *node, struct fl__quarantine *quarantine)
 {
-    follow_dispute(node, quarantine);
     choose_evidence(node, quarantine);
+    if (may_better_state_exist(node))
+        quarantine->better_seen_at = node->now;
     if (is_cleared(node, quarantine))
         maybe_end(node, quarantine);
-    else if (quarantine->outvoted != 0 && node->snapshots.dispute.chosen == 0)
+    else if (node->now - quarantine->better_seen_at >= NO_BETTER_STATE_US)
+        keep_last_state(node);
+    else if (fl__node_is_set_aside(node))
         maybe_resync(node, quarantine);
-    else
-        maybe_ask_for_marker(node, quarantine);
 }
 
-/* Tells the other members whether this node has no good state. A disputed state may still be the good one. */
+/* Tells the other members whether this node has no good state: see may_better_state_exist(). */
 static void report_state(struct fl_node *node)
 {
     const struct fl__snapshot_state *snapshots = &node->snapshots;
@@ -326,34 +283,23 @@ fl_time_us fl__quarantine_look(struct fl_node *node)
     follow_verdict(node, quarantine);
     if (node->is_closing) /* The machine may close the node in an answer. */
         return UINT64_MAX;
-    if (fl__node_is_set_aside(node))
+    if (quarantine->outvoted != 0)
         advance(node, quarantine);
-    fl_time_us at = UINT64_MAX;
-    if (fl__dispute_maybe_begin(node, &at)) {
-        fl__resync_cancel(node); /* The leader's state may be the wrong one. */
-        end_requests(node);
-    }
-    if (node->is_closing)
-        return UINT64_MAX;
-    fl__dispute_maybe_rebuild(node);
-    fl__dispute_report(node);
     fl__quarantine_record_look(node);
     report_state(node);
-    quarantine->was_set_aside |= fl__node_is_set_aside(node);
-    return fl__node_is_set_aside(node) ? node->now + node->options.election_timeout_us : at;
+    return quarantine->outvoted != 0 ? node->now + node->options.election_timeout_us : UINT64_MAX;
 }
 
 static void check(const struct fl_node *node)
 {
     const struct fl__quarantine *quarantine = &node->snapshots.quarantine;
-    if (!fl__node_is_set_aside(node)) {
+    if (quarantine->outvoted == 0) {
         fl_assert(quarantine->cleared == 0); /* Q1 */
         return;
     }
     if (!node->snapshots.is_on_disk)
-        fl_assert(quarantine->cleared == 0 || quarantine->cleared >= quarantine->outvoted);   /* Q1 */
-    fl_assert(!fl__node_may(node, FL__SHOW_STATE) && !fl__node_may(node, FL__TAKE_REQUESTS)); /* Q2 */
-    fl_assert(!fl__node_may(node, FL__LEAD) && !fl__node_may(node, FL__SEND_STATE));          /* Q2 */
+        fl_assert(quarantine->cleared == 0 || quarantine->cleared >= quarantine->outvoted); /* Q1 */
+    fl_assert(!fl__node_may(node, FL__LEAD) && !fl__node_may(node, FL__SEND_STATE));        /* Q2 */
 }
 
 const struct fl__module fl__quarantine_module = {.check = check};

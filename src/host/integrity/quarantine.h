@@ -2,17 +2,19 @@
  *
  * A state is outvoted if a majority of all voters agrees on another one after the same entry
  * (compare_states.h). In an upgrade of a replica, one member is enough if its state has fields that this
- * state lacks. The outvoted member is then in *quarantine*, also after a restart. Its state is *set aside*:
- * the member refuses all requests, leaves the leadership to others, and sends its state to no member. It
- * still votes, stores the log and applies it. It repeats a resync (resync.c) until that succeeds.
+ * state lacks. The outvoted member is then in *quarantine*, also after a restart. It leaves the leadership to
+ * others, and sends its state to no member. It still votes, stores the log and applies it.
  *
- * A disputed state (dispute.h) is set aside in the same way, and this module ends that quarantine too.
+ * With options.replace_outvoted_state, which the server and struct fl_replica set, the state is also *set
+ * aside*: the member refuses all requests, and repeats a resync (resync.c) until that succeeds. Without the
+ * option it goes on answering, and its program decides about a resync.
  *
  * The state is *cleared* when the member has loaded another member's state of a later entry, or when a
  * majority agrees with it in a later comparison. A restart could still load an older, wrong snapshot. So the
  * quarantine ends only when the member has a snapshot of the cleared state, and has dropped the older ones.
  *
- * No quarantine ends because a better state is lacking. Only an operator can clear such a state. */
+ * The quarantine also ends if for 30 seconds all other voters are connected, and say that they have no good
+ * state either. A state that may be wrong is then better than none. */
 #ifndef FL_HOST_INTEGRITY_QUARANTINE_H
 #define FL_HOST_INTEGRITY_QUARANTINE_H
 
@@ -20,10 +22,6 @@
 
 /* Continues the quarantine of an earlier process, while the node opens. */
 void fl__quarantine_open(struct fl_node *node);
-/* The entry that the status names while the state is outvoted or disputed; 0: it is neither. */
-fl_index fl__quarantine_entry(const struct fl_node *node);
-/* An operator has chosen this state, which is set aside: dispute.h. */
-void fl__quarantine_choose(struct fl_node *node);
 /* The machine has loaded the snapshot of this entry, which may be the node's own. */
 void fl__quarantine_loaded(struct fl_node *node, fl_index index);
 /* The machine has installed another member's on-disk state, which reaches this entry. */

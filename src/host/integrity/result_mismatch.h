@@ -6,21 +6,20 @@
  * in it. So the member reports the difference, and asks for a comparison of states, which writes no file
  * (early_markers.h).
  *
- * A member is *strict* unless its application has results_may_vary. A strict member is *in doubt* until
+ * A member is *strict* if its application has stops_if_results_differ. A strict member is *in doubt* until
  * the decision: it serves nothing, and keeps no snapshot. The first of these cases that applies decides:
  *
- *   1. A member has another state. A majority or a dispute decides about the states (quarantine.h).
- *   2. A member that has computed the caller's results has this member's state. The member goes on. Equal
- *      states alone show nothing, because all members may have changed alike since the call.
- *   3. All voters have reported, or a majority has and ten seconds have passed. The member stops, also if the
- *      majority computes what it does. Only an operator can accept results that contradict a caller's.
- *   4. Otherwise the member stays in doubt, and asks for further comparisons, after growing pauses. So it
- *      goes on by itself when a missing voter returns and confirms or replaces its state.
+ *   1. A majority has another state. The quarantine replaces this member's state (quarantine.h).
+ *   2. A majority has this member's state. The member goes on. If that state is known to be the one that
+ *      answered the caller, and no member has another, the difference is *harmless*: this process leaves
+ *      further differences to the usual comparisons.
+ *   3. The results of a majority differ from the digest too. The member goes on.
+ *   4. The results of a majority match the digest, and the member is strict. The member stops.
+ *   5. No majority has decided. The member goes on, and keeps its report. While a voter's report is missing,
+ *      it asks for further comparisons, after growing pauses.
  *
- * Any other member serves meanwhile, and so does one whose difference an operator has accepted. It ends its
- * report when a majority has its state or its results. If no member has another state, the difference is
- * *harmless*: this process leaves further ones to the usual comparisons. Otherwise, if the results of a
- * majority differ, the member reports that the caller was *overruled*.
+ * Cases 3 to 5 wait until all voters have reported, or ten seconds have passed. If the results of a majority
+ * differ, and the difference is not harmless, the member reports that the caller was *overruled*.
  *
  * The member counts the differences that follow the first one, and reports the last of them too.
  *
@@ -37,7 +36,6 @@ struct fl_node;
 void fl__mismatch_report(struct fl_node *node, const struct fl__difference *difference);
 /* The replica has found a difference with `must_stop`, which needs no decision. */
 void fl__mismatch_stop(struct fl_node *node, const struct fl__difference *difference);
-void fl__mismatch_accept(struct fl_node *node); /* An operator has chosen this state, with its results. */
 void fl__mismatch_forget(struct fl_node *node); /* The state is being replaced. */
 void fl__mismatch_look(struct fl_node *node);   /* Once a turn, after the quarantine has had its own. */
 

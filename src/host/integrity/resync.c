@@ -68,7 +68,7 @@ int fl_node_resync(struct fl_node *node)
     fl_require_arguments(node);
     fl__thread_check(node->io, __func__);
     const bool is_resting = fl__node_now(node) < node->resync->rest_until;
-    if (is_resting || fl__resync_is_running(node) || node->snapshots.dispute.index != 0)
+    if (is_resting || fl__resync_is_running(node))
         return FL_EBUSY;
     return fl__resync_start(node);
 }
@@ -131,12 +131,6 @@ static void keep_own_state(struct fl_node *node, fl_time_us rest_us)
     fl__say(&node->log, FL_LOG_WARN, "keeps its own state: %s",
             has_leader_changed(node) ? "the leader has changed" : "no snapshot has arrived");
     end(node, rest_us);
-}
-
-void fl__resync_cancel(struct fl_node *node)
-{
-    if (fl__resync_is_running(node))
-        end(node, NO_REST);
 }
 
 void fl__resync_give_up(struct fl_node *node)

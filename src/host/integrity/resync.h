@@ -19,8 +19,7 @@ FL_MUST_USE int fl__resync_start(struct fl_node *node);
 bool fl__resync_is_source(const struct fl_node *node, const struct fl__slot *slot);
 /* A marker was applied just now. True: this node saves nothing there, and waits for the leader's snapshot. */
 bool fl__resync_pauses_at_marker(struct fl_node *node);
-void fl__resync_cancel(struct fl_node *node);  /* The node keeps its state, unless it is loading another. */
-void fl__resync_give_up(struct fl_node *node); /* The leader has sent no view of its on-disk state. */
+void fl__resync_give_up(struct fl_node *node);    /* The leader has sent no view of its on-disk state. */
 fl_time_us fl__resync_look(struct fl_node *node); /* Once a turn; returns when to come again. */
 
 extern const struct fl__module fl__resync_module;

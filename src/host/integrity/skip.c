@@ -2,8 +2,6 @@
 #include "host/integrity/skip.h"
 
 #include "host/common/thread_check.h"
-#include "host/integrity/quarantine.h"
-#include "host/integrity/result_mismatch.h"
 #include "host/integrity/skip_check.h"
 #include "host/integrity/state_copy.h"
 #include "host/node/host.h"
@@ -50,14 +48,6 @@ static int accept_rerun(struct fl_node *node, fl_index index)
     node->machine_report.is_cut_accepted = true;
     fl__say(&node->log, FL_LOG_WARN,
             "accepts that the next release runs the writes from entry %" PRIu64 " again", index);
-    return FL_OK;
-}
-
-/* FL_SKIP_ACCEPT on a member whose state is set aside. The results of that state are accepted with it. */
-static int choose_state(struct fl_node *node)
-{
-    fl__quarantine_choose(node);
-    fl__mismatch_accept(node);
     return FL_OK;
 }
 
@@ -113,8 +103,6 @@ int fl_node_skip(struct fl_node *node, fl_index index, enum fl_skip how, struct 
         return skip_everywhere(node, index, how == FL_SKIP_FORCED, report);
     if (how == FL_SKIP_ACCEPT && index == node->machine_report.cut_at)
         return accept_rerun(node, index);
-    if (how == FL_SKIP_ACCEPT && index == fl__quarantine_entry(node) && index != node->fatal.halt.index)
-        return choose_state(node);
     /* The other ways concern only this node, which must have stopped at that entry. */
     if (node->fatal.halt.index != index)
         return fl__report(report, FL_EINVAL, "%s has not stopped at entry %" PRIu64, node->identity.name,

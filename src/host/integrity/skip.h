@@ -2,8 +2,7 @@
  *
  *   FL_SKIP_RETRY       This node applies the entry once more.
  *   FL_SKIP_COPY        This node loads the snapshot of a member that has applied the entry: state_copy.h.
- *   FL_SKIP_ACCEPT      This node accepts that its build computes other results than callers got. Or its
- *                       state, which is set aside, becomes that of the cluster: dispute.h.
+ *   FL_SKIP_ACCEPT      This node accepts that its build computes other results than callers got.
  *   FL_SKIP_EVERYWHERE  The leader appends a configuration by which all members leave out the command.
  *   FL_SKIP_FORCED      Likewise, with fewer conditions. skip_check.h has the conditions of both.
  *

@@ -39,23 +39,15 @@ struct fl__unreadable_snapshot {
     fl_time_us step_4_at; /* The earliest time for step 4; 0: the node has not had a leader in step 3 yet. */
 };
 
-/* Whether the newest snapshot is intact, but must not be loaded: F3 in replication/fatal.c, or dispute.h. */
+/* Whether the newest snapshot is intact, but must not be loaded: F3 in replication/fatal.c. */
 static bool is_newest_void(const struct fl_node *node)
 {
-    const fl_index newest = fl__snapshot_files_newest(node).index;
-    return fl__node_is_void_at(node, newest) || fl__node_is_disputed_at(node, newest);
+    return fl__node_is_void_at(node, fl__snapshot_files_newest(node).index);
 }
 
 void fl__unreadable_snapshot_describe(const struct fl_node *node, char *out, size_t size)
 {
     char name[64];
-    if (node->unreadable->is_newest_void && node->snapshots.dispute.index != 0) {
-        (void)snprintf(
-            out, size,
-            "its newest snapshot is disputed, and it cannot read the older one; it gets a snapshot "
-            "from another member");
-        return;
-    }
     if (node->unreadable->is_newest_void) {
         (void)snprintf(out, size,
                        "its snapshots hold a skipped entry; it gets a snapshot from another member");
@@ -97,7 +89,7 @@ static bool helps(const struct fl_node *node, const struct fl__slot *member,
     (void)member;
     if (snapshot->index < fl__wal_compacted(node->wal))
         return false; /* This node's log no longer has the entries after that snapshot. */
-    if (fl__node_is_void_at(node, snapshot->index) || fl__node_is_disputed_at(node, snapshot->index))
+    if (fl__node_is_void_at(node, snapshot->index))
         return false;
     if (!node->raft)
         return true; /* Step 1 needs only the terms of the compacted entries, which that head has. */

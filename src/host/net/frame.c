@@ -50,9 +50,6 @@
  *     -  4  its apply window, in entries after that one; 0: no limit
  *     -  1  1 if it could not succeed a dead leader; else 0
  *     -  1  the size of a server's local values, then those; absent in protocol 9
- *     -  8  the entry of its last dispute. This field and the next two are absent if all are 0
- *     -  1  1 if that dispute is open; else 0
- *     -  8  the entry at which an operator has chosen its state; 0: none has
  *
  * PING has no meta: an idle connection shows that it lives.
  *
@@ -116,7 +113,6 @@
 #define MESSAGE_FIXED_SIZE 112
 #define OUTLINE_FIXED_SIZE 40
 #define RUN_SIZE 16
-#define DISPUTE_SIZE 17
 #define ENTRY_SIZE 16
 
 enum message_flag {
@@ -272,23 +268,6 @@ int fl__frame_get_refuse(const struct fl__frame *frame, struct fl__refuse *out)
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }
 
-/* The frame of a member that has had no dispute ends before these fields. */
-static void put_dispute(struct fl__buffer *out, const struct fl__peer_dispute *dispute)
-{
-    if (dispute->index == 0 && dispute->chosen == 0)
-        return;
-    fl__buffer_number(out, dispute->index, 8);
-    fl__buffer_number(out, dispute->is_open, 1);
-    fl__buffer_number(out, dispute->chosen, 8);
-}
-
-static void get_dispute(struct fl__cursor *cursor, struct fl__peer_dispute *out)
-{
-    out->index = fl__cursor_number(cursor, 8);
-    out->is_open = fl__cursor_number(cursor, 1) & 1;
-    out->chosen = fl__cursor_number(cursor, 8);
-}
-
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *standing)
 {
     size_t begin = fl__frame_begin(out, FL__FRAME_STATE);
@@ -330,7 +309,6 @@ void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *st
     fl__buffer_number(out, standing->local_values.size, 1);
     for (uint8_t k = 0; k < standing->local_values.size; k++)
         fl__buffer_number(out, (uint8_t)standing->local_values.data[k], 1);
-    put_dispute(out, &standing->dispute);
     (void)fl__frame_end(out, begin, 0);
 }
 
@@ -404,8 +382,6 @@ int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *ou
     out->health.cannot_succeed = fl__cursor_number(&cursor, 1) & 1;
     if (cursor.left > 0)
         get_local_values(&cursor, &out->local_values);
-    if (cursor.left >= DISPUTE_SIZE)
-        get_dispute(&cursor, &out->dispute);
     return cursor.failed ? FL_EMESSAGE : FL_OK;
 }
 

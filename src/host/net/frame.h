@@ -204,12 +204,6 @@ struct fl__peer_values {
     uint8_t size; /* 0: the member tells nothing. */
     char data[71];
 };
-/* See integrity/dispute.h. */
-struct fl__peer_dispute {
-    fl_index index;  /* Its last dispute was about the states up to this entry; 0: it has had none. */
-    bool is_open;    /* That dispute has not ended. */
-    fl_index chosen; /* Its state replaces those that were disputed or outvoted up to this entry; 0: none. */
-};
 /* The state that a node reports to its connected peers: see node/peer_state.h. */
 struct fl__peer_state {
     bool takes_part, founded;
@@ -236,7 +230,6 @@ struct fl__peer_state {
     enum fl_resource lacks;     /* With `is_full`. */
     struct fl__client_probes client_probes;
     struct fl__peer_values local_values;
-    struct fl__peer_dispute dispute;
 };
 void fl__frame_put_state(struct fl__buffer *out, const struct fl__peer_state *state);
 FL_MUST_USE int fl__frame_get_state(const struct fl__frame *frame, struct fl__peer_state *out);

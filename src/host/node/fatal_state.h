@@ -64,7 +64,7 @@ struct fl__fatal {
     fl_index checked; /* The state agrees with all skips that were decided up to here. */
     /* For C1 and C2 in crashes.c. */
     fl_time_us opened_at, outlived_at;
-    bool delays_load; /* Earlier processes have ended while loading. */
+    bool delays_load, delays_trial; /* Earlier processes have ended while loading, or while saving. */
     bool has_logged_delay;
     uint64_t halt_deaths; /* The crashes that have caused the halt. 0: it has another cause. */
     fl_time_us retry_at;  /* The halt ends by itself then, if C2 still allows that. 0: no retry is planned. */

@@ -265,15 +265,10 @@ static inline bool fl__node_is_stuck(const struct fl_node *node)
 {
     return node->applier.stuck[0] != '\0';
 }
-/* The state is outvoted or disputed, so neither a client nor a member may see it. */
+/* The state is outvoted, and no client may see it: options.replace_outvoted_state. */
 static inline bool fl__node_is_set_aside(const struct fl_node *node)
 {
-    return node->snapshots.quarantine.outvoted != 0 || node->snapshots.dispute.index != 0;
-}
-/* Whether a file of this entry would hold the state that the node has discarded in a dispute. */
-static inline bool fl__node_is_disputed_at(const struct fl_node *node, fl_index index)
-{
-    return node->snapshots.dispute.base < index && index <= node->snapshots.dispute.index;
+    return node->snapshots.quarantine.outvoted != 0 && node->options.replace_outvoted_state;
 }
 /* Whether the read has failed in a way that no repair will fix. */
 bool fl__node_has_lost(const struct fl_node *node, const struct fl__wal_read *read);

@@ -25,8 +25,7 @@
  *    17  a configuration says which builds of a replica's program may run which writes
  *    18  the log has a replica's initial values, and the deadline that has fired a timer;
  *        a switch voids the old release's commands that no member has applied
- *    19  a password file or an eviction option takes effect when a majority of the voters runs with it;
- *        a release of a replica's program has exactly one build
+ *    19  a password file or an eviction option takes effect when a majority of the voters runs with it
  *
  * A level's formats and semantics apply only to entries after the configuration that began it. Each member
  * announces in its handshake the highest level that it supports. A leader appends a configuration with a
@@ -34,8 +33,7 @@
  *
  *   - all members, learners too, support it and are connected. A disconnected member may be about to return
  *     with the older version;
- *   - their announced levels have not changed for ten minutes. Until then an operator can simply downgrade;
- *   - for level 19, all data members of a replica report one build. Any other member would have to stand by.
+ *   - their announced levels have not changed for ten minutes. Until then an operator can simply downgrade.
  *
  * An operator may request it earlier (fl_node_upgrade()). Afterwards a version without that level is refused:
  * by the members that have the entry, and at its own start if its log has it.
@@ -136,7 +134,7 @@ bool fl__level_is_cluster_below_floor(const struct fl_node *node)
     const bool has_raise = node->roster.level >= fl__level_floor(node); /* It may be uncommitted. */
     if (has_raise || !status->has_leader || !fl__level_is_below_floor(node))
         return false;
-    /* A replica whose build is undecided applies no write, so only its log shows how far it is. */
+    /* A replica whose build awaits its admission applies nothing, so only its log shows how far it is. */
     const bool has_committed_log = fl_raft_term_at(node->raft, status->commit) == status->term &&
                                    status->commit >= node->health.leader_commit;
     return has_committed_log || fl__reads_is_ready(node);
@@ -194,18 +192,6 @@ static struct outlook look_ahead(struct fl_node *node)
             ahead.since = slot->level_at;
     }
     return ahead;
-}
-
-/* NULL: the builds of all data members are known, or this node is no replica. */
-static const struct fl_node_member *find_unreported(const struct fl_node *node)
-{
-    return node->release.unreported != 0 ? fl__roster_find(&node->roster, node->release.unreported) : NULL;
-}
-
-static bool awaits_one_build(const struct fl_node *node, const struct outlook *ahead)
-{
-    const bool would_begin = node->roster.level < FL__LEVEL_ONE_BUILD && ahead->next >= FL__LEVEL_ONE_BUILD;
-    return would_begin && (node->release.do_builds_differ || find_unreported(node));
 }
 
 static fl_time_us due_at(const struct fl_node *node, const struct outlook *ahead)
@@ -331,7 +317,7 @@ void fl__level_advance(struct fl_node *node)
     }
     const struct outlook ahead = look_ahead(node);
     bool is_wanted = node->level->wanted_in == node->status.term || node->now >= due_at(node, &ahead);
-    if (ahead.next > level && is_wanted && !awaits_one_build(node, &ahead))
+    if (ahead.next > level && is_wanted)
         begin(node, ahead.next);
 }
 
@@ -385,16 +371,6 @@ int fl_node_upgrade(struct fl_node *node, bool begins, struct fl_error_report *r
         return fl__report(report, FL_ENOTLEADER, "%s does not lead", node->identity.name);
     fl__node_now(node);
     const struct outlook ahead = look_ahead(node);
-    if (awaits_one_build(node, &ahead) && !node->release.do_builds_differ)
-        return fl__report(report, FL_EREFUSED,
-                          "the build of %s is unknown, and level %d allows only one; start that member, or "
-                          "remove it if it is lost",
-                          find_unreported(node)->name, FL__LEVEL_ONE_BUILD);
-    if (awaits_one_build(node, &ahead))
-        return fl__report(report, FL_EREFUSED,
-                          "the members have different builds, and level %d allows only one; start all with "
-                          "the same program, or with the same option `build` if their logic is the same",
-                          FL__LEVEL_ONE_BUILD);
     if (begins && ahead.next > node->roster.level) {
         node->level->wanted_in = node->status.term;
         fl__node_wake(node);

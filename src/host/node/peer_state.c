@@ -92,7 +92,7 @@ static void collect(const struct fl_node *node, struct fl__peer_state *state)
     state->takes_part = node->raft != NULL;
     state->founded = fl__node_has_members(node);
     state->wants_snapshot = node->snapshots.is_requested;
-    state->wants_comparison = node->snapshots.mismatch.is_asking || node->snapshots.dispute.is_asking;
+    state->wants_comparison = node->snapshots.mismatch.is_asking;
     state->is_saving = node->snapshots.is_saving;
     state->leads = node->is_group && node->status.role == FL_LEADER;
     state->has_damage = has_damage(node);

@@ -38,9 +38,6 @@ struct fl__comparison {
     struct fl__noted checksums; /* Its checksums, if the states are on disk. */
     fl_index compared;          /* The entry of the last comparison; 0: there was none. */
     bool differs;               /* The states were not the same there. */
-    fl_index differs_since;     /* The first comparison of those that have differed in a row. */
-    fl_index settled;           /* The difference at this entry is no reason for a dispute. */
-    bool is_opponent;           /* A difference with it has begun this node's last dispute. */
     bool outvotes;              /* It is of the majority that last outvoted this node's state. */
     uint64_t channel;           /* The connection on which `told` counts. */
     fl_index told;              /* The newest own snapshot that the member was told of. */

@@ -36,13 +36,6 @@ struct fl__snapshot_id fl__snapshot_files_offered(const struct fl_node *node)
                 older >= fl__wal_compacted(node->wal)];
 }
 
-fl_index fl__snapshot_files_last_gone(const struct fl_node *node)
-{
-    const fl_index compacted = fl__wal_compacted(node->wal), installed = node->snapshots.installed.index;
-    const fl_index gone = compacted > installed ? compacted : installed;
-    return gone > node->release.record.base ? gone : node->release.record.base;
-}
-
 uint64_t fl__snapshot_files_state_size(const struct fl_node *node)
 {
     return node->snapshots.is_on_disk ? node->snapshots.on_disk.size : fl__snapshot_files_newest(node).size;

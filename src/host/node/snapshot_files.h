@@ -19,8 +19,6 @@ struct fl__snapshot_id fl__snapshot_files_newest(const struct fl_node *node);
 /* The snapshot that a member is offered: the newest. For an on-disk state it is the older head, if the log
  * continues from it, because a receiver's state is more likely to cover that one. */
 struct fl__snapshot_id fl__snapshot_files_offered(const struct fl_node *node);
-/* The last entry that is compacted, replaced by an installed snapshot, or of an earlier release. */
-fl_index fl__snapshot_files_last_gone(const struct fl_node *node);
 /* Bytes that a transfer of the state takes, as of the last snapshot or sync; 0: unknown. */
 uint64_t fl__snapshot_files_state_size(const struct fl_node *node);
 /* The term of an entry, also while an installed snapshot has not yet replaced the log on disk. */

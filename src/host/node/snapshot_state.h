@@ -19,21 +19,9 @@ struct fl__quarantine {
     fl_index received; /* Another member's snapshot that has not been loaded; 0: none. */
     fl_index evidence; /* This outvoted snapshot is renamed instead of deleted; 0: none is. */
     fl_index saved;    /* After a comparison without a file, the outvoted state was saved at this entry. */
-    fl_time_us resync_at;                  /* The earliest time for the next resync. */
-    fl_time_us pause_us;                   /* The last pause between two resyncs. */
-    fl_time_us marker_at, marker_pause_us; /* The same for the requests for a marker, without a resync. */
-    bool was_set_aside;                    /* At any time in this process. */
-};
-
-/* A difference of states that no majority decides: see integrity/dispute.h. */
-struct fl__dispute {
-    fl_index index; /* The disputed state has reached at most this entry; 0: there is no dispute. */
-    fl_index base;  /* The state is rebuilt from this snapshot. Equal to `index`: it is not rebuilt. */
-    fl_index first_difference; /* The first entry after which the states are known to have differed. */
-    bool is_rebuild_due;       /* The state is not discarded yet, so `index` and `base` will still change. */
-    fl_index chosen; /* An operator has chosen this state when the log ended with this entry; 0: none has. */
-    fl_time_us waits_since, saving_seen_at; /* Of the wait for further reports; 0: the node does not wait. */
-    bool is_asking;                         /* For another comparison, during that wait. */
+    fl_time_us better_seen_at; /* The last time that another voter may have had a better state. */
+    fl_time_us resync_at;      /* The earliest time for the next resync. */
+    fl_time_us pause_us;       /* The last pause between two resyncs. */
 };
 
 /* The costs by which a replica saves its state early: see snapshot/early_markers.h. */
@@ -55,7 +43,7 @@ struct fl__early {
 /* The decision about results that differ from the log's digests: see integrity/result_mismatch.h. */
 struct fl__result_mismatch {
     struct fl__difference difference; /* The one that is being decided, or was decided last. */
-    bool is_strict;                   /* The application lacks results_may_vary. */
+    bool is_strict;                   /* The application has stops_if_results_differ. */
     bool is_harmless; /* The results have differed between equal states, so later differences only count. */
     fl_time_us waits_since; /* The time-out for the reports of other members counts from here. */
     fl_index withheld; /* At this marker, the last one, a member in doubt only compared its state; 0: none. */
@@ -136,9 +124,8 @@ struct fl__snapshot_state {
     /* Only on a witness: see witness/copies.h. */
     /* A data member would have saved a snapshot now, to repair a file or to free space. */
     bool owes_copy;
-    bool withholds_copy; /* The newest snapshot may hold an outvoted or disputed state. */
+    bool withholds_copy; /* The newest snapshot may hold an outvoted state. */
     struct fl__quarantine quarantine;
-    struct fl__dispute dispute;
     struct fl__result_mismatch mismatch;
 
     /* When the next marker is due. */

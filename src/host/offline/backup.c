@@ -154,7 +154,6 @@ static int describe(const struct fl__backup *backup, const char *path, struct fl
                               .parent = roster->parent};
     memcpy(out->cluster_id, head->cluster_id, sizeof out->cluster_id);
     memcpy(out->application, backup->application, sizeof out->application);
-    memcpy(out->build, roster->release.label, sizeof out->build);
     memcpy(out->members, roster->members, roster->count * sizeof *out->members);
     free(roster);
     return FL_OK;

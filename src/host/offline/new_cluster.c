@@ -23,9 +23,7 @@
 #include "host/offline/log_files.h"
 #include "log/log.h"
 
-#include <inttypes.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -43,38 +41,6 @@ void fl__new_cluster_inherit(struct fl_io *io, struct fl__roster *roster, const 
     else if (shared < roster->first.last) /* Damage has cost entries shared with the first ancestor. */
         roster->first.last = shared;
     roster->restored_us = now_us > roster->restored_us ? now_us : roster->restored_us + 1;
-}
-
-/* A label ends with the digits of its build, unless the program has set only the option `release`. */
-static bool is_named(const char *label, uint64_t build)
-{
-    char digits[FL__BUILD_LABEL_SIZE];
-    const char *blank = strrchr(label, ' '), *last_word = blank ? blank + 1 : label;
-    const size_t size = (size_t)snprintf(digits, sizeof digits, "%08" PRIx32, (uint32_t)build);
-    const bool has_digits = strlen(last_word) == size && strspn(last_word, "0123456789abcdef") == size;
-    return has_digits ? strcmp(last_word, digits) == 0 : (uint32_t)build == 0;
-}
-
-void fl__new_cluster_keep_one_build(struct fl__release_record *record)
-{
-    const struct fl__listed_build *named = NULL, *newest = NULL;
-    if (record->count < 2)
-        return;
-    for (const struct fl__listed_build *listed = record->builds; listed < record->builds + record->count;
-         listed++) {
-        if (listed->until != fl__release_record_end(record))
-            continue; /* This build was barred. */
-        newest = listed;
-        if (is_named(record->label, listed->build))
-            named = listed;
-    }
-    if (!newest)
-        return; /* The record lets no build run as it is. */
-    /* A full list may have dropped the label's build. */
-    if (!named && (uint32_t)newest->build != 0)
-        (void)snprintf(record->label, sizeof record->label, "%08" PRIx32, (uint32_t)newest->build);
-    record->builds[0] = named ? *named : *newest;
-    record->count = 1;
 }
 
 void fl__new_cluster_place(struct fl__roster *roster, fl_index index)

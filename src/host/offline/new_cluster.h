@@ -10,7 +10,6 @@
 
 struct fl__identity;
 struct fl__owner;
-struct fl__release_record;
 struct fl__roster;
 struct fl_error_report;
 struct fl_io;
@@ -19,9 +18,6 @@ struct fl_io;
  * yet. The successor has that cluster's committed entries up to `shared`. */
 void fl__new_cluster_inherit(struct fl_io *io, struct fl__roster *roster, const uint8_t old_id[16],
                              fl_index shared);
-/* A record from below level 19 may list several builds, of which the older ones need not have the logic of
- * the later writes. This leaves only the build that the label names, which is that of the last leader. */
-void fl__new_cluster_keep_one_build(struct fl__release_record *record);
 /* Gives the successor's first configuration its index in the log, and the highest level. */
 void fl__new_cluster_place(struct fl__roster *roster, fl_index index);
 /* Gives the directory a new identity, and appends this configuration to its log. `owner` is the identity

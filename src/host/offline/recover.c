@@ -152,12 +152,8 @@ static int examine(struct recovering *recovering)
         result = look(recovering, &files);
     if (result == FL_OK)
         result = check_snapshots(recovering, &files.found);
-    if (result == FL_OK) {
-        struct fl__release_record *release = &recovering->roster.release;
-        check_release(release, &files.found);
-        fl__new_cluster_keep_one_build(release);
-        memcpy(out->build, release->label, sizeof out->build);
-    }
+    if (result == FL_OK)
+        check_release(&recovering->roster.release, &files.found);
     fl__log_files_close(&files);
     return result;
 }

@@ -1,10 +1,12 @@
 /* failed_batch.h - decides what becomes of a node whose replica could not apply a batch.
  *
- * The replica only reports the failure. This module then takes two steps:
+ * The replica only reports the failure. This module then takes three steps:
  *
- *   1. Unless the state is discarded, the node stops at the entry: it still votes and keeps its log, but it
+ *   1. If the build is not admitted yet, the failure counts against the build (trial.h). The trial may decide
+ *      to discard the state.
+ *   2. Unless the state is discarded, the node stops at the entry: it still votes and keeps its log, but it
  *      applies nothing (replication/fatal.h).
- *   2. A node that has stopped rebuilds its state after a pause, and tries the entry again. The cause may
+ *   3. A node that has stopped rebuilds its state after a pause, and tries the entry again. The cause may
  *      have passed, such as a lack of memory. The pause grows while the same entry fails. */
 #ifndef FL_HOST_RELEASE_FAILED_BATCH_H
 #define FL_HOST_RELEASE_FAILED_BATCH_H
@@ -21,7 +23,7 @@ struct fl__batch_failure {
     const struct fl__difference *difference;
 };
 
-/* The plan for step 2. The replica stores it, so that the pauses keep growing when the replica reopens its
+/* The plan for step 3. The replica stores it, so that the pauses keep growing when the replica reopens its
  * node. All zero: no batch has failed yet. */
 struct fl__batch_retry {
     fl_index failed_at;    /* The entry at which the node has stopped last. */

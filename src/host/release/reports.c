@@ -100,36 +100,10 @@ const struct fl__release_report *fl__reports_find_other_standby(const struct fl_
 {
     for (uint32_t k = 0; k < node->roster.count; k++) {
         const struct fl__release_report *report = fl__reports_of(node, k);
-        if (report && report->mode == FL__RELEASE_STANDS_BY && report->build != node->release.build)
+        if (report && report->mode == FL__RELEASE_STANDS_BY && report->build != node->release.tasks->build.id)
             return report;
     }
     return NULL;
-}
-
-bool fl__reports_have_different_builds(const struct fl_node *node)
-{
-    const struct fl__release_report *first = NULL;
-    for (uint32_t k = 0; k < node->roster.count; k++) {
-        const struct fl__release_report *report = find_latest_report(node, k);
-        if (report && first && report->own_build != first->own_build)
-            return true;
-        first = first ? first : report;
-    }
-    return false;
-}
-
-fl_id fl__reports_find_unreported(const struct fl_node *node)
-{
-    /* A witness also serves clusters without builds. It knows a replica's by a record or a report. */
-    bool has_builds = node->release.record.count > 0;
-    fl_id unreported = 0;
-    for (uint32_t k = 0; k < node->roster.count; k++) {
-        if (find_latest_report(node, k))
-            has_builds = true;
-        else if (!node->roster.members[k].is_witness)
-            unreported = node->roster.members[k].id;
-    }
-    return has_builds ? unreported : 0;
 }
 
 void fl__reports_check(const struct fl_node *node)
@@ -138,11 +112,13 @@ void fl__reports_check(const struct fl_node *node)
     const bool has_state = (own->flags & FL__REPORT_HAS_STATE) != 0;
     const bool cannot_load = (own->flags & FL__REPORT_CANNOT_LOAD) != 0;
     /* P1 */
-    if (own->flags & FL__REPORT_RUNS)
+    if ((own->flags & FL__REPORT_RUNS) || own->stamped != 0)
         fl_assert(own->mode == FL__RELEASE_RUNS);
     /* P2 */
-    if (has_state || cannot_load)
+    if (has_state)
         fl_assert(own->mode == FL__RELEASE_STANDS_BY);
+    if (cannot_load)
+        fl_assert(own->mode == FL__RELEASE_STANDS_BY || own->mode == FL__RELEASE_ON_TRIAL);
     fl_assert(!(has_state && cannot_load));
     /* P3 */
     if (own->covered != 0)

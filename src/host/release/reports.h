@@ -1,14 +1,15 @@
 /* reports.h - exchanges the members' reports on their builds (net/release_frame.h).
  *
  * A report goes to each new connection, and to all connections after a change. It carries the sender's
- * committed release record, so a member learns of a switch before its log has caught up.
+ * committed release record, so a member learns of its admission or of a switch before its log has caught up.
  * A report counts only while its sender follows the same record as this member. So the leader never decides
  * by what a member said before the previous decision.
  *
  * The leader relies on these invariants of a member's report:
  *
- *   P1  Only a running member has FL__REPORT_RUNS.
- *   P2  Only a standby says that it has the state, or that it cannot load the state. No member says both.
+ *   P1  Only a running member has FL__REPORT_RUNS, or lends its stamp.
+ *   P2  Only a standby says that it has the state. Only a standby or a member on trial says that it cannot
+ *       load the state. No member says both.
  *   P3  `covered` is set only by a standby that has loaded its snapshot. */
 #ifndef FL_HOST_RELEASE_REPORTS_H
 #define FL_HOST_RELEASE_REPORTS_H
@@ -31,10 +32,6 @@ const struct fl__release_report *fl__reports_of_slot(const struct fl_node *node,
 bool fl__reports_have_majority(const struct fl_node *node, uint64_t build, uint64_t with, uint64_t without);
 /* The report of another member that stands by with another build than this member's; NULL: there is none. */
 const struct fl__release_report *fl__reports_find_other_standby(const struct fl_node *node);
-/* Whether two members have different builds, even if the record has both. */
-bool fl__reports_have_different_builds(const struct fl_node *node);
-/* A data member that is not connected, or has sent no report on its connection; 0: there is none. */
-fl_id fl__reports_find_unreported(const struct fl_node *node);
 void fl__reports_check(const struct fl_node *node); /* Asserts P1 to P3. */
 
 #endif

@@ -1,9 +1,7 @@
 /* stop.h - saves a last checkpoint before a replica stops, so that a changed build can take over all writes.
  *
  * The stop waits for a save however long that takes. It gives up if no save is under way for five seconds, or
- * if the disk hangs. It logs an error whenever it leaves writes that no checkpoint has.
- *
- * A leader also hands over to a voter that can serve, so that the other members' callers hardly pause. */
+ * if the disk hangs. It logs an error whenever it leaves writes that no checkpoint has. */
 #ifndef FL_HOST_RELEASE_STOP_H
 #define FL_HOST_RELEASE_STOP_H
 

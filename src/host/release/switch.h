@@ -1,4 +1,4 @@
-/* switch.h - the leader's decisions: it names the first build, closes a release, and opens the next.
+/* switch.h - the leader's decisions: it admits and bars builds, closes a release, and opens the next.
  *
  * The leader decides from the members' reports (reports.h), whatever its own build and mode are, and even as
  * a witness. Each decision is one configuration with a changed record, and the next decision waits until that
@@ -12,7 +12,7 @@
  * Each decision keeps these invariants:
  *
  *   W1  In a closed release, no build may run a write after the closing entry.
- *   W2  A release opens only after the previous one was closed, and with exactly one build.
+ *   W2  A release opens only after the previous one was closed, and with exactly one admitted build.
  *   W3  A base is never older than the previous base, and no write of the present release is void. */
 #ifndef FL_HOST_RELEASE_SWITCH_H
 #define FL_HOST_RELEASE_SWITCH_H

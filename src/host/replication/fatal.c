@@ -143,7 +143,7 @@ static const char *find_reason_to_retry(const struct fl_node *node)
     if (node->fatal.halt.index <= node->fatal.crashes->passed)
         return "this build has applied it before";
     if (node->release.mode != FL__RELEASE_RUNS)
-        return NULL; /* The peers may have another build. */
+        return NULL; /* The peers may have another build. In a trial, the crashes are the verdict. */
     if (has_majority_passed(node))
         return "a majority has applied it";
     return NULL;

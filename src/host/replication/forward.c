@@ -414,23 +414,21 @@ static void add_to_batch(struct batch *batch, struct fl__entry *entry)
     batch->size += entry->size;
 }
 
-/* The next release of a replica's program may not know the commands of another build. */
-static bool is_of_other_build(struct fl_node *node, fl_id origin)
+/* The next release of a replica's program may not know the commands of the last one. */
+static bool is_barred(struct fl_node *node, fl_id origin)
 {
-    const struct fl__release_record *record = &node->roster.release;
-    if (record->count == 0 || !node->release.tasks)
+    if (node->roster.release.count == 0 || !node->options.build)
         return false;
-    if (fl__release_record_is_closed(record))
-        return true;
     const struct fl__slot *slot = fl__transport_slot(&node->transport, origin);
-    return !fl__release_record_has(record, slot ? slot->replica->build : node->release.build);
+    return !fl__release_record_takes(&node->roster.release,
+                                     slot ? slot->replica->build : node->options.build->id);
 }
 
 /* Whether one more entry of this size may join the batch: see fl__admission_check(). */
 static int admit(struct fl_node *node, fl_id origin, uint64_t size)
 {
     struct fl__commands *commands = node->commands;
-    if (is_of_other_build(node, origin))
+    if (is_barred(node, origin))
         return FL_EUNAVAILABLE;
     return fl__admission_check(&commands->admission, node, commands->batch.count, commands->batch.size, size);
 }

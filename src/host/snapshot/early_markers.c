@@ -73,7 +73,8 @@ void fl__early_save(struct fl_node *node, bool may_write)
 {
     const struct fl__machine_report *report = &node->machine_report;
     /* A suspect state must not displace a snapshot that may still be good. */
-    const bool is_suspect = report->differs != 0 || report->overruled != 0 || fl__node_is_set_aside(node);
+    const bool is_suspect =
+        report->differs != 0 || report->overruled != 0 || node->snapshots.quarantine.outvoted != 0;
     if (node->snapshots.marked_kind == FL__INTERNAL_ENTRY_EARLY_MARKER && !is_suspect) {
         if (may_write)
             save_file(node);
@@ -89,7 +90,7 @@ static bool is_any_member_asking(const struct fl_node *node)
         if (slot->used && slot->is_up && slot->state.wants_comparison)
             return true;
     }
-    return node->snapshots.mismatch.is_asking || node->snapshots.dispute.is_asking;
+    return node->snapshots.mismatch.is_asking;
 }
 
 bool fl__early_is_comparison_wanted(const struct fl_node *node)

@@ -134,33 +134,37 @@ static void close_file(struct fl_node *node)
 
 /* ---------------------------------------------------------------------------------------------- which one */
 
-/* A snapshot is never loaded if it holds a skipped entry (F3 of replication/fatal.c), or a state that the
- * node has discarded in a dispute (integrity/dispute.h). */
-static bool is_void(const struct fl_node *node, fl_index index)
+/* The last entry that is compacted, replaced by an installed snapshot, or of an earlier release. */
+static fl_index last_gone(const struct fl_node *node)
 {
-    return fl__node_is_void_at(node, index) || fl__node_is_disputed_at(node, index);
+    fl_index compacted = fl__wal_compacted(node->wal), installed = node->snapshots.installed.index;
+    const fl_index gone = compacted > installed ? compacted : installed;
+    return gone > node->release.record.base ? gone : node->release.record.base;
 }
 
+/* A snapshot that holds a skipped entry is never loaded: F3 of replication/fatal.c. */
 static void drop_void(struct fl_node *node)
 {
     struct fl__snapshot_id *candidates = node->loading->candidates;
-    if (is_void(node, candidates[1].index))
+    if (fl__node_is_void_at(node, candidates[1].index))
         candidates[1].index = 0;
-    if (!is_void(node, candidates[0].index))
+    if (!fl__node_is_void_at(node, candidates[0].index))
         return;
     candidates[0] = candidates[1];
     candidates[1].index = 0;
 }
 
-/* A replica begins with its checkpoint, if that is its newest state. */
+/* A trial begins with the older snapshot or the empty state, and a standby with its checkpoint. */
 static bool takes_choice_of_release(const struct fl_node *node)
 {
     const fl_index chosen = node->release.choice.index, newest = node->loading->candidates[0].index;
-    if (node->release.next_load != FL__LOAD_CHOICE || chosen <= newest)
+    if (node->release.next_load != FL__LOAD_CHOICE || chosen == newest)
         return false;
-    if (chosen < fl__snapshot_files_last_gone(node))
+    if (chosen < newest && node->release.mode != FL__RELEASE_ON_TRIAL)
+        return false; /* Only a trial wants to replay history. */
+    if (chosen < last_gone(node))
         return false; /* The log no longer has the entries after that file. */
-    return !is_void(node, chosen);
+    return !fl__node_is_void_at(node, chosen);
 }
 
 static void choose_candidates(struct fl_node *node)
@@ -314,8 +318,7 @@ static void try_next_candidate(struct fl_node *node)
     if (!loading->is_attempt_open)
         begin_attempt(node);
     /* The empty state also fails this test, unless the log still has its first entry. */
-    const bool log_goes_on_from_candidate =
-        loading->candidates[0].index >= fl__snapshot_files_last_gone(node);
+    const bool log_goes_on_from_candidate = loading->candidates[0].index >= last_gone(node);
     if (!log_goes_on_from_candidate) {
         end_without_state(node);
         return;
@@ -527,6 +530,11 @@ static void finish(struct fl_node *node)
     fl__machine_state_loaded(&node->machine_state);
     if (head->index >= node->release.refused)
         node->release.refused = 0;
+    if (head->index == node->snapshots.quarantine.received) {
+        /* The state now comes from another member. A replay of this node's earlier files need not lead to
+         * it. */
+        node->release.since = head->index;
+    }
     node->snapshots.events->on_loaded(node, head->index);
     close_file(node);
 }
@@ -684,7 +692,7 @@ static void maybe_discard_state(struct fl_node *node)
     struct fl__loading *loading = node->loading;
     const bool is_start = !loading->has_started;
     loading->has_started = true;
-    const bool lacks_next_entry = node->applier.applied < fl__snapshot_files_last_gone(node);
+    const bool lacks_next_entry = node->applier.applied < last_gone(node);
     if (lacks_next_entry || (is_start && must_load_at_start(node)))
         fl__machine_state_add(&node->machine_state, FL__REASON_DISCARDED);
 }
@@ -704,7 +712,7 @@ static bool is_attempt_due(const struct fl_node *node)
 static void advance(struct fl_node *node)
 {
     struct fl__loading *loading = node->loading;
-    if (loading->step == READY && fl__snapshot_files_last_gone(node) > loading->id.index) {
+    if (loading->step == READY && last_gone(node) > loading->id.index) {
         loading->is_attempt_open = false; /* The log now begins after a newer snapshot. */
         loading->retry_at = 0;
         close_file(node);

@@ -15,8 +15,7 @@
  * 2. A member is absent or behind. Each member reports how far it has stored the log, at least with each
  * snapshot. All others keep the entries after that, but no more bytes than the state has: beyond that, a
  * snapshot is cheaper. Followers do so too, because any of them may lead when the member returns. A member
- * that has not reported to this process is taken to lack everything. A node with a disputed state sends no
- * snapshot, so it keeps all entries: a voter that returns can decide the dispute only by applying them.
+ * that has not reported to this process is taken to lack everything.
  *
  * 3. An archiver fetches the committed entries from this node (archive/feed.h). The node keeps those that the
  * archiver lacks, until a minute after its last request. So a slow or restarted archiver leaves no gap.
@@ -299,16 +298,14 @@ static bool can_afford(struct fl_node *node, fl_index index)
 static fl_index find_missing_log(struct fl_node *node)
 {
     const fl_index reach = find_compaction_reach(node), stored = find_lowest_stored(node, reach);
-    const bool is_disputed = node->snapshots.dispute.index != 0;
-    if (stored == reach && !is_disputed)
+    if (stored == reach)
         return NOTHING_KEPT; /* No member lacks an entry that the next compaction could remove. */
     if (!has_spare_log(node))
         return NOTHING_KEPT;
     const fl_index gone = fl__wal_compacted(node->wal);
-    const fl_index low = stored > gone && !is_disputed ? stored : gone;
+    const fl_index low = stored > gone ? stored : gone;
     /* A member that lacks everything gives the index 0, which would mean NOTHING_KEPT. */
-    const fl_index first = low > 0 ? low : 1;
-    const fl_index index = is_disputed ? first : limit_to_state(node, first, reach);
+    const fl_index index = limit_to_state(node, low > 0 ? low : 1, reach);
     if (index >= reach)
         return NOTHING_KEPT; /* The log after the newest snapshot is as large as the state already. */
     return can_afford(node, index) ? index : NOTHING_KEPT;

@@ -194,6 +194,8 @@ static bool wants_offer(const struct fl_node *node, fl_index index)
         return false; /* This node could not install or load a snapshot. */
     if (fl__snapshot_receive_is_busy(node) || fl__snapshot_receive_is_paused(node))
         return false;
+    if (node->release.holds_offers)
+        return false; /* The trial of a new build needs the log that the snapshot would replace. */
     /* The leader goes on offering until the last snapshot is recorded here, and acknowledged. */
     const bool is_installing = node->status.synced < node->status.compacted;
     return !is_installing && is_needed(node, index);

@@ -47,7 +47,8 @@ struct fl__disk_reclaim {
 /* ------------------------------------------------------------------------------ step 1: using the reserve */
 
 /* Whether the snapshot may be a promoted checkpoint that load() has refused in an earlier process. A refusal
- * is not stored, and a replay from the older snapshot gets past this file. */
+ * is not stored, and a trial replays from the older snapshot, so the state gets past this file without a
+ * load. */
 static bool may_be_refused(const struct fl_node *node, fl_index newest)
 {
     if (node->snapshots.is_on_disk || node->options.is_witness)
@@ -73,7 +74,7 @@ static bool is_enough(const struct fl_node *node, const struct fl__snapshot_id *
         return false;
     if (newest->index > node->applier.applied)
         return false; /* The state machine has not got that far, and may still need the earlier log. */
-    if (fl__node_is_void_at(node, newest->index) || fl__node_is_disputed_at(node, newest->index))
+    if (fl__node_is_void_at(node, newest->index))
         return false; /* No start would load this snapshot. */
     /* A file that has a state is from before fl_node_on_disk(). The state on disk may not be durable as far
      * as that file. */
@@ -190,8 +191,8 @@ static bool may_reclaim(const struct fl_node *node, bool is_save_withheld)
     /* A node without a usable state, or one that has stopped at an entry, may need its older snapshot. */
     if (!fl__node_is_sure(node) || node->fatal.halt.index != 0)
         return false;
-    /* A build that may not save still uses the reserve: for a fetched snapshot, or for a new record. */
-    if (node->release.mode != FL__RELEASE_RUNS)
+    /* A build that may not save still uses the reserve: for a fetched snapshot, or for its admission. */
+    if (node->release.mode == FL__RELEASE_STANDS_BY || node->release.mode == FL__RELEASE_UNADMITTED)
         return true;
     if (node->options.is_witness)
         return true; /* Its next snapshot is a fetched one too. */

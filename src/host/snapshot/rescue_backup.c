@@ -99,7 +99,7 @@ static bool has_state_to_rescue(const struct fl_node *node)
 {
     if (!node->raft || node->options.is_witness || !is_state_whole(node))
         return false;
-    if (node->release.mode == FL__RELEASE_STANDS_BY)
+    if (node->release.mode == FL__RELEASE_ON_TRIAL || node->release.mode == FL__RELEASE_STANDS_BY)
         return false; /* The cluster has not accepted the state that this build computes. */
     if (node->applier.resumed != 0)
         return false; /* The log has not yet confirmed the position at which the machine resumed. */

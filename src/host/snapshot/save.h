@@ -18,6 +18,7 @@ void fl__save_begin(struct fl_node *node);          /* A marker was applied just
 void fl__save_for_comparison(struct fl_node *node); /* The same, but only for the state's checksum. */
 /* These two are for release/. False: the state cannot be saved now. */
 bool fl__save_checkpoint(struct fl_node *node);
+bool fl__save_for_trial(struct fl_node *node); /* Only for the checksum, which no other member gets. */
 bool fl__save_is_checkpoint(const struct fl_node *node);
 /* A checkpoint has only just begun, so a marker should wait for it, and not be missed. */
 bool fl__save_delays_marker(const struct fl_node *node);

@@ -13,6 +13,9 @@
 
 /* Copying each snapshot would double the witness's traffic. With this factor the copies add a quarter. */
 #define GROWTH_FACTOR 4
+/* If the majority with the better state is gone for so long, the copy may be the last state that is left. A
+ * quarantine ends after the same time. */
+#define WITHHELD_US 30000000u
 
 enum need { NOT_DUE, DUE, OVERDUE, URGENT };
 
@@ -73,29 +76,20 @@ static bool may_be_outvoted(const struct fl_node *node, const struct fl__snapsho
     return has_outvoted_holder;
 }
 
-/* Whether a member has had a dispute about a state that this snapshot may hold. A witness that was away
- * meanwhile learns of that too, because the member goes on reporting its last dispute. */
-static bool may_be_disputed(const struct fl_node *node, const struct fl__snapshot_id *snapshot)
-{
-    for (uint32_t k = 0; k < node->transport.slot_count; k++) {
-        const struct fl__slot *slot = &node->transport.slots[k];
-        if (is_data_member(slot) && snapshot->index <= slot->state.dispute.index)
-            return true;
-    }
-    return false;
-}
-
 static void watch_verdicts(struct fl__copies *copies, struct fl_node *node,
                            const struct fl__snapshot_id *newest)
 {
-    const bool is_trusted = newest->index != 0 && copies->outvoted != newest->index;
-    if (is_trusted && (may_be_outvoted(node, newest) || may_be_disputed(node, newest))) {
-        fl__say(&node->log, FL_LOG_WARN,
-                "replaces its snapshot of entry %" PRIu64 ", which may hold an outvoted or disputed state",
-                newest->index);
+    if (newest->index != 0 && may_be_outvoted(node, newest)) {
+        if (copies->outvoted != newest->index)
+            fl__say(&node->log, FL_LOG_WARN,
+                    "replaces its snapshot of entry %" PRIu64
+                    ", which is from a member whose state is outvoted",
+                    newest->index);
         copies->outvoted = newest->index;
+        copies->outvoted_at = node->now;
     }
-    node->snapshots.withholds_copy = newest->index != 0 && copies->outvoted == newest->index;
+    const bool is_outvoted = newest->index != 0 && copies->outvoted == newest->index;
+    node->snapshots.withholds_copy = is_outvoted && node->now - copies->outvoted_at < WITHHELD_US;
 }
 
 /* ----------------------------------------------------------------------------------------------- the need */
@@ -146,7 +140,7 @@ static bool helps(const struct fl_node *node, const struct fl__slot *member,
         return false; /* The log on this node's disk does not lead to that state yet. */
     /* Another witness may be the only connected member with a new snapshot. It has followed these rules. */
     const bool is_good_source = has_good_state(member) || (member->is_listed && member->member.is_witness);
-    return is_good_source && !fl__node_is_void_at(node, snapshot->index) && !may_be_disputed(node, snapshot);
+    return is_good_source && !fl__node_is_void_at(node, snapshot->index);
 }
 
 /* W4. Members find a difference only when both have saved the snapshot. */

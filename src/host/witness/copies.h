@@ -14,8 +14,8 @@
  * On a full disk, snapshot/reclaim_space.c first gives up the older snapshot, so that the next copy fits.
  *
  * A snapshot that the leader offers is taken in any case: without it, the witness could not
- * store the log at all. So the witness may get a state that is outvoted or disputed later. It then sends
- * that file to no member, and replaces it. */
+ * store the log at all. So the witness may get a state that a majority outvotes later. It then sends that
+ * file to no member, and replaces it. */
 #ifndef FL_HOST_WITNESS_COPIES_H
 #define FL_HOST_WITNESS_COPIES_H
 
@@ -24,7 +24,8 @@
 struct fl__copies {
     struct fl__snapshot_fetch fetch;
     fl_index newest;             /* The witness's newest snapshot at the last look. */
-    fl_index outvoted;           /* Its last snapshot that may be outvoted or disputed; 0: none. */
+    fl_index outvoted;           /* The last of its snapshots that may hold an outvoted state; 0: none. */
+    fl_time_us outvoted_at;      /* When a member last gave reason to think so. */
     uint64_t written_at_request; /* fl__wal_written() when the witness last asked for a snapshot. */
     bool has_warned;             /* About a dispute, since the newest snapshot. */
 };

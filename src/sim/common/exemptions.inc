@@ -326,7 +326,7 @@ EXEMPTION(SUSPENDED_TIMERS, "timer",
           "library/coordination.md",
           "If you skip that entry, calls go on, but all timers are suspended, and doctor reports that.")
 EXEMPTION(WRONG_STATE, "R21 Z2 state alarm",
-          "The simulator has made a state or a result wrong.",
+          "The simulator has made a state or a result wrong, or a changed build replays old writes.",
           "guarantees.md",
           "The members reach the same state only if the program is deterministic, and does not change "
           "within a release.")
@@ -339,10 +339,24 @@ EXEMPTION(VOID_WRITE, "R5",
           "A switch has voided the write.",
           "guarantees.md",
           "A switch drops those that no member has applied, and no caller has their results.")
+EXEMPTION(BLIND_TRIAL, "rewrite verdict operator",
+          "A changed build has run after a trial whose writes could not show the change.",
+          "guarantees.md",
+          "A trial can miss a change.")
+EXEMPTION(EARLY_LOCAL_READ, "rewrite",
+          "A local read sees the replay of a build that no trial could expose.",
+          "library/changing-your-program.md",
+          "A local read can show the second price as soon as the new build has replayed the log, before "
+          "the cluster has admitted that build.")
 EXEMPTION(ACCEPTED, "rewrite deadline",
           "An operator has accepted the new build's results.",
           "guarantees.md",
           "Only an operator's skip --accept makes an exception.")
+EXEMPTION(NO_PROOF, "verdict",
+          "A compatible build stands by after a fault, or without a write to try it on.",
+          "library/changing-your-program.md",
+          "A harmless edit can cause a switch too, for example if the log has had no write since the last "
+          "switch.")
 EXEMPTION(KILLED_RELEASE, "operator",
           "The old release was killed, or met a fault.",
           "guarantees.md",

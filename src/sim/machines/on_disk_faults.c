@@ -118,8 +118,8 @@ static int open_view(void *state, void **view, struct fl_position *position)
 static int64_t read_view(void *state, void *view, void *out, size_t size)
 {
     struct fl__on_disk_faults *faults = state;
-    require(faults, !fl__node_is_set_aside(faults->node->node),
-            "D2: a node sends a state that it has set aside");
+    require(faults, faults->node->node->snapshots.quarantine.outvoted == 0,
+            "D2: a node sends an outvoted state");
     maybe_die(faults, faults->death_chance / PIECES_PER_STEP, FL__MARK_VIEW_SENDER_DIED);
     return cut_piece(faults, &size) ? faults->functions->read_view(faults->state, view, out, size) : FL_EBUSY;
 }

@@ -11,13 +11,7 @@ void fl__deadlines_draw(struct fl__replica_history *history)
 {
     struct fl__replica_deadlines *deadlines = &history->deadlines;
     deadlines->chance = fl__chance_begin(history->life->plan.seed, FL__STREAM_DEADLINES);
-    const bool has_releases = history->life->plan.has_releases;
-    /* Without releases, all processes have one build. A strict program of that kind must be deterministic. */
-    if (!has_releases && history->programs.is_strict)
-        return;
-    const uint32_t usual_chance = has_releases ? 500 : 900;
-    deadlines->have_changes =
-        fl__chance_is(&deadlines->chance, history->life->fatal_entries ? 200 : usual_chance);
+    deadlines->have_changes = fl__chance_is(&deadlines->chance, history->life->fatal_entries ? 200 : 500);
 }
 
 void fl__deadlines_open(struct fl__replica_state *state)
@@ -25,7 +19,7 @@ void fl__deadlines_open(struct fl__replica_state *state)
     struct fl__replica_history *history = state->history;
     if (history->deadlines.have_changes)
         state->deadlines.earlier_us =
-            state->build ? state->build->prices[0] : fl__chance_below(&history->deadlines.chance, 2);
+            state->build ? state->build->logic : fl__chance_below(&history->deadlines.chance, 2);
 }
 
 uint64_t fl__deadlines_change(const struct fl__replica_state *state, uint64_t deadline_us)
@@ -85,14 +79,14 @@ void fl__deadlines_check(const struct fl__replica_state *state)
         return;
     fl__mark(history->life->result, FL__MARK_DEADLINE_DIFFERED);
     fl__count_rule(history->life->result, FL__RULE_DEADLINE);
+    const bool is_guarded = dispatcher->build.id != 0 && history->programs.is_strict;
     const bool is_accepted =
         history->releases.has_accepted && own->fired_at <= dispatcher->sessions.check.agreement.accepted;
     if (!dispatcher->timer.has_named_difference)
         fl__replica_state_fail(
             state, FL__RULE_DEADLINE,
             "next_timer() gives another deadline than the log has, and nothing reports that");
-    else if (history->programs.is_strict &&
-             !fl__exempt_if(history->life->result, FL__EXEMPT_ACCEPTED, is_accepted))
+    else if (is_guarded && !fl__exempt_if(history->life->result, FL__EXEMPT_ACCEPTED, is_accepted))
         fl__replica_state_fail(state, FL__RULE_DEADLINE,
                                "a build with another deadline than the log has goes on");
 }

@@ -2,11 +2,10 @@
  *
  * A changed program returns an earlier time for a deadline that had passed at the state's last command. Such
  * a deadline is due at each later entry, so all programs run the same timers, and replica_history.h still
- * holds. With releases, each logic has its own deadlines. Otherwise some processes have other deadlines, if
- * the program has results_may_vary.
+ * holds. With releases, each logic has its own deadlines. Otherwise some processes have other deadlines.
  *
  *   deadline  A process goes on after a timer only if it had the deadline that the log has for that timer, or
- *             has reported the difference. A strict process also needs an operator's consent.
+ *             has reported the difference. With releases, a strict process also needs an operator's consent.
  *             In peace, each overtaken timer gets its record. */
 #ifndef FL_SIM_MACHINES_REPLICA_DEADLINES_H
 #define FL_SIM_MACHINES_REPLICA_DEADLINES_H

@@ -196,7 +196,9 @@ void fl__replica_call_end(struct fl__replica_state *state, struct fl__replica_ca
     require(state, call->is_applied, FL__RULE_ONCE, "a call succeeds, although it was not applied");
     if (state->build && result.size >= 4) {
         result.size -= 4;
-        fl__prices_tell(state, fl__load32((const uint8_t *)result.data + result.size));
+        if (!fl__exempt_if(history->life->result, FL__EXEMPT_EARLY_LOCAL_READ,
+                           call->is_local && state->is_blind))
+            fl__prices_tell(state, fl__load32((const uint8_t *)result.data + result.size));
     }
     if (history->programs.flaw != FL__FLAW_NONE && result.size > 0)
         require(state, ((const uint8_t *)result.data)[--result.size] >> 4 != FL__TAINT_FORBIDDEN,
@@ -231,7 +233,6 @@ static void note_first_application(struct fl__replica_state *state, uint32_t num
     call->result_hash = result_hash;
     add_position(history, call, command,
                  history->coordination.has_timers ? history->wrapper.next_timer(state) : UINT64_MAX);
-    history->positions[state->position].prices = state->prices;
 }
 
 static bool draws_failure(const struct fl__replica_state *state, uint32_t chance)
@@ -305,36 +306,32 @@ static void end_result(const struct fl__replica_state *state, struct fl_output *
         write_prices(state, result);
 }
 
-static void check_version(const struct fl__replica_state *state, const struct fl_command *command)
-{
-    const struct fl__replica_history *history = state->history;
-    const uint32_t lowest = command->lowest_version - history->wrapper.version;
-    if (history->programs.has_versions || lowest > 0)
-        fl__count_rule(history->life->result, FL__RULE_VERSION);
-    require(state, lowest <= history->programs.version_allowed, FL__RULE_VERSION,
-            "lowest_version is higher than any version that a member has run");
-    require(state, lowest <= state->program.version, FL__RULE_VERSION,
-            "a program runs an entry whose lowest_version is above its own version");
-}
-
-static void run_command(struct fl__replica_state *state, const struct fl_command *tagged,
+/* False: the program does not know the command. */
+static bool run_command(struct fl__replica_state *state, const struct fl_command *tagged,
                         struct fl_output *result)
 {
     struct fl__replica_history *history = state->history;
     const uint8_t *tag = tagged->data;
     struct fl__replica_call *call = history->calls[fl__load32(tag)];
-    const bool is_refused = call->version > tagged->lowest_version - history->wrapper.version;
-    check_version(state, tagged);
-    fl__replica_program_apply(&history->programs, &state->program, state->member, state->position + 1,
-                              is_refused ? 0 : call->version, state->position + 1 < history->position_count);
+    const uint32_t lowest = tagged->lowest_version - history->wrapper.version;
+    const bool is_refused = call->version > lowest;
+    if (history->programs.has_versions)
+        fl__count_rule(history->life->result, FL__RULE_VERSION);
+    require(state, lowest <= history->programs.version_allowed, FL__RULE_VERSION,
+            "lowest_version is higher than any version that a member has run");
+    if (!fl__replica_program_apply(&history->programs, &state->program, state->member, state->position + 1,
+                                   is_refused ? 0 : call->version,
+                                   state->position + 1 < history->position_count)) {
+        fl__mark(history->life->result, FL__MARK_COMMAND_UNKNOWN);
+        return false;
+    }
     const uint64_t result_hash = is_refused ? hash_result("", 0) : run_inner(state, tagged, false, result);
-    fl__releases_run_write(state, tagged);
+    fl__prices_apply(state);
     end_result(state, result);
     if (++state->position == history->position_count)
         note_first_application(state, fl__load32(tag), tagged, result_hash);
     else
         fl__count_rule(history->life->result, FL__RULE_RESULT);
-    fl__reruns_note(state, tagged->index);
     require(state, history->positions[state->position].call == call, FL__RULE_RESULT,
             "another command was applied at this position before");
     require(state, call->result_hash == result_hash, FL__RULE_RESULT,
@@ -345,14 +342,14 @@ static void run_command(struct fl__replica_state *state, const struct fl_command
         fl__replica_state_compare(state);
     if (draws_failure(state, history->result_loss_chance))
         history->positions[state->position].is_result_lost = result->bytes.failed = true;
+    return true;
 }
 
 static void apply(void *context, const struct fl_command *tagged, struct fl_output *result)
 {
     struct fl__replica_state *state = context;
     begin_callback(state);
-    run_command(state, tagged, result);
-    if (draws_failure(state, state->history->pack_failure_chance)) {
+    if (!run_command(state, tagged, result) || draws_failure(state, state->history->pack_failure_chance)) {
         fl_apply_fail(result, "the simulator fails this command");
         fl__count_rule(state->history->life->result, FL__RULE_RUINED);
         state->is_ruined = true;
@@ -441,12 +438,11 @@ static bool timer(void *context, const struct fl_command *now)
     fl__count_rule(history->life->result, FL__RULE_TIMER);
     require(state, next_timer(state) <= now->time_us, FL__RULE_TIMER, "timer() runs before its deadline");
     require_no_residue(state);
-    check_version(state, now);
     fl__deadlines_note_timer(state, now->index, next_timer(state));
     require(state, application->timer(state->inner, now), FL__RULE_TIMER, "timer() returns false");
     require(state, next_timer(state) > now->time_us, FL__RULE_TIMER,
             "timer() leaves a deadline that has passed");
-    fl__releases_run_write(state, now);
+    fl__prices_apply(state);
     if (++state->position == history->position_count)
         add_position(history, NULL, now, next_timer(state));
     require(state, history->positions[state->position].index == now->index, FL__RULE_RESULT,
@@ -474,6 +470,19 @@ static void check_loading(const struct fl__replica_state *state, const struct fl
     fl__replica_state_release(&copy);
 }
 
+/* Like a binding's, this program's checksum leaves the prices out, so only its fingerprint shows a new
+ * logic. */
+static bool has_fingerprints(const struct fl__replica_state *state)
+{
+    return state->build && state->history->releases.has_fingerprints;
+}
+
+static uint64_t find_fingerprint(const struct fl__replica_state *state)
+{
+    const uint64_t layout = state->build->layout;
+    return fl__mix64(fl__mix64(hash_state(state) + state->position) + (layout << 32) + state->prices) | 1;
+}
+
 static bool save(void *context, struct fl_output *out)
 {
     struct fl__replica_state *state = context;
@@ -493,8 +502,12 @@ static bool save(void *context, struct fl_output *out)
         check_loading(state, &inner.bytes);
     fl__store64(head, state->position);
     (void)fl_output_write(out, head, sizeof head);
-    if (state->build)
+    if (state->build) {
+        (void)fl_output_write(out, FL__PRICES_TAG, sizeof FL__PRICES_TAG);
         write_prices(state, out);
+    }
+    if (has_fingerprints(state))
+        fl_output_set_fingerprint(out, find_fingerprint(state));
     (void)fl_output_write(out, inner.bytes.data, inner.bytes.size);
     if (state->has_residue)
         (void)fl_output_write(out, "old", 3);
@@ -505,11 +518,11 @@ static bool save(void *context, struct fl_output *out)
 
 static bool read_prices(struct fl__replica_state *state, struct fl_input *in)
 {
-    uint8_t bytes[4];
+    uint8_t bytes[sizeof FL__PRICES_TAG + 4];
     if (fl_input_read(in, bytes, sizeof bytes) != sizeof bytes)
         return false;
-    state->prices = fl__load32(bytes);
-    return state->prices == 0 || state->build->edit != FL__EDIT_CANNOT_LOAD;
+    state->prices = fl__load32(bytes + sizeof FL__PRICES_TAG);
+    return state->prices == 0 || !state->build->cannot_load;
 }
 
 /* A snapshot with a damaged file may be abandoned at any byte. */
@@ -555,7 +568,6 @@ static bool load(void *context, struct fl_input *in)
     begin_callback(state);
     state->deadlines.fired_at = 0; /* The state that has run that timer is gone. */
     state->has_residue = false;
-    state->reruns = (struct fl__reruns){0};
     state->is_ruined = !read_state(state, in) || fl_input_read(in, &more, 1) > 0;
     if (state->position > 0 && draws_failure(state, state->history->load_failure_chance)) {
         fl__mark(state->history->life->result, FL__MARK_LOAD_FAILED);
@@ -598,8 +610,9 @@ static uint64_t checksum(void *context)
 {
     const struct fl__replica_state *state = context;
     const uint64_t layout = state->build ? state->build->layout : 0;
-    return fl__mix64(state->position) + state->program.taint + (layout << 32) + state->prices +
-           state->has_residue + state->history->user->application->checksum(state->inner);
+    const uint32_t prices = has_fingerprints(state) ? 0 : state->prices;
+    return fl__mix64(state->position) + state->program.taint + (layout << 32) + prices + state->has_residue +
+           state->history->user->application->checksum(state->inner);
 }
 
 /* ------------------------------------------------------------------------------------------------ the run */

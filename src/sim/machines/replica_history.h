@@ -26,7 +26,6 @@
 #include "sim/machines/replica_deadlines.h"
 #include "sim/machines/replica_programs.h"
 #include "sim/machines/replica_releases.h"
-#include "sim/machines/replica_reruns.h"
 
 struct fl__replica_position {
     const struct fl__replica_call *call; /* NULL: timer() has run. */
@@ -36,7 +35,6 @@ struct fl__replica_position {
     fl_time_us returned_at; /* When a call first returned this position or a later one. */
     fl_index record;        /* The entry with a digest of its result; 0: none has one. */
     uint64_t state_hash;    /* 0: no state was compared here yet. */
-    uint32_t prices;        /* Those of the first state that has reached it. */
     bool is_result_lost;    /* On some member. */
     bool is_accepted;       /* The operator has let another logic replay it. */
 };
@@ -61,8 +59,7 @@ struct fl__replica_history {
     size_t call_count, call_capacity;
     struct fl__replica_position *positions; /* From 0, which is the empty state. */
     size_t position_count, position_capacity;
-    uint64_t empty_count; /* Of the packs in the log whose commands were all canceled. */
-    uint64_t returned;    /* The highest position that a call has returned. */
+    uint64_t returned; /* The highest position that a call has returned. */
 };
 
 /* Of a process, or a view of that. */
@@ -74,14 +71,14 @@ struct fl__replica_state {
     struct fl__replica_program program;
     struct fl__replica_observer observer;
     struct fl__process_deadlines deadlines;
-    struct fl__reruns reruns;
-    const struct fl__sim_build *build; /* NULL: the run has no releases. */
-    uint32_t prices;                   /* See replica_prices.h. */
+    struct fl__sim_build *build; /* NULL: the run has no releases. */
+    uint32_t prices;             /* See replica_prices.h. */
     uint64_t position;
     size_t first_call;                      /* Its number names this process. SIZE_MAX: none was made. */
     const struct fl__replica_state *origin; /* Of a view. */
     uint32_t callback_count;                /* Those that run now. */
-    bool may_fail;                          /* The replica has opened. */
+    bool is_blind;    /* Its unnamed build awaits admission, and no trial could judge it here. */
+    bool may_fail;    /* The replica has opened. */
     bool has_residue; /* load() has kept something, which the checksum and the saved bytes show. */
     bool is_ruined;   /* It holds a part of a pack or a snapshot that has failed. */
 };
@@ -117,9 +114,9 @@ void fl__replica_state_init(struct fl__replica_state *state, struct fl__replica_
 void fl__replica_state_release(struct fl__replica_state *state);
 /* Compares it with the other states that were seen at its position. */
 void fl__replica_state_compare(const struct fl__replica_state *state);
+/* The run fails; `what` follows the member's name. */
 /* At the end of a run. `told` is the position of the last result that its process gave a caller in peace. */
 void fl__replica_state_check_final(const struct fl__replica_state *state, uint64_t told);
-/* The run fails; `what` follows the member's name. */
 void fl__replica_state_fail(const struct fl__replica_state *state, enum fl__rule rule, const char *what);
 
 /* Draws a command or a query, and writes it to *out, with padding that the wrapper strips. */

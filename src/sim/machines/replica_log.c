@@ -53,20 +53,15 @@ static void mark_entry(const struct fl__sessions *sessions, struct fl__replica_h
         return;
     }
     const uint8_t *at = entry->data, *end = fl__pack_commands_end(&head, entry->data, entry->size);
-    bool is_empty = true;
-    for (at += FL__PACK_HEAD_SIZE; fl__pack_next(&at, end, &command);) {
-        is_empty &= command.is_canceled;
+    for (at += FL__PACK_HEAD_SIZE; fl__pack_next(&at, end, &command);)
         if (command.is_canceled)
             fl__mark(result, FL__MARK_COMMAND_CANCELED);
-    }
-    history->empty_count += is_empty;
 }
 
 void fl__replica_log_follow(struct fl__sessions *sessions, struct fl__replica_history *history,
                             const struct fl_batch *batch)
 {
-    const struct fl_application application = {
-        .apply = ignore_command, .version = UINT32_MAX, .results_may_vary = true};
+    const struct fl_application application = {.apply = ignore_command};
     fl_id members[FL_MEMBERS_MAX];
     for (uint32_t place = 0; place < batch->count; place++) {
         const struct fl_entry *entry = &batch->entries[place];

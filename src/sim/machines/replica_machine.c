@@ -14,7 +14,6 @@
 #include "host/node/host.h"
 #include "host/replication/batch.h"
 #include "io/fiber.h"
-#include "replica/build.h"
 #include "replica/transfer.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
@@ -275,22 +274,6 @@ static void maybe_resume(struct process *process)
     schedule(process, FL__ENGINE, now(&process->driver) + REST_US);
 }
 
-/* Notes that the member has stopped at an entry that needs a higher version. */
-static void watch_version(struct process *process)
-{
-    struct fl__replica_history *history = &process->run->history;
-    const struct fl__sessions *sessions = &process->dispatcher.sessions;
-    if (!fl__sessions_have_failed(sessions) ||
-        sessions->lowest_version <= process->dispatcher.application.version)
-        return;
-    fl__mark(history->life->result, FL__MARK_VERSION_STOPPED);
-    if (process->state.build)
-        history->releases.hosts[process->state.member->number].needed_version =
-            sessions->lowest_version - history->wrapper.version;
-    else
-        process->state.program.is_too_old = true;
-}
-
 static void look_after(struct process *process)
 {
     struct run *run = process->run;
@@ -300,7 +283,6 @@ static void look_after(struct process *process)
     if (!node || !process->state.member->node)
         return;
     fl__releases_check(&process->state);
-    watch_version(process);
     const struct fl__machine_report *report = &node->machine_report;
     const bool has_stopped = fl__machine_state_is_ruined(&node->machine_state) && node->fatal.halt.index != 0;
     const char *alarm =
@@ -315,7 +297,6 @@ static void look_after(struct process *process)
         fl__mark(life->result, FL__MARK_RESULTS_IN_DOUBT);
     if (node->snapshots.mismatch.is_harmless)
         fl__mark(life->result, FL__MARK_RESULTS_HARMLESS);
-    process->state.member->has_wrong_state = program->taint != FL__TAINT_NONE;
     run->is_reported |= life->is_peace && report->differs != 0;
     const bool is_passing = program->is_passing && has_faults(run) && run->history.position_count > 1;
     if (process->fix_at != 0 || is_passing || program->is_too_old ||
@@ -637,11 +618,11 @@ static void start(void *context, struct fl_sim_life *life, uint32_t n, struct fl
 static void fill_options(void *state, struct fl_node_options *options)
 {
     struct process *process = state;
-    const struct fl__build usual = fl__build_make(&(struct fl_replica_options){0}, EXECUTABLE);
     if (process->state.build)
         fl__releases_fill_options(&process->state, &process->dispatcher, options);
     else
-        fl__dispatcher_set_build(&process->dispatcher, &usual, options);
+        fl__dispatcher_set_build(&process->dispatcher, &(struct fl_replica_options){0}, options);
+    fl__load_check_name_program(&process->dispatcher, EXECUTABLE);
 }
 
 static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct fl_node *node, void *state)
@@ -656,9 +637,6 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
         host->agreement = (struct fl__agreement){0};
     host->id = node->identity.incarnation;
     node->fatal.crashes->agreement = host->agreement;
-    /* A real crash file has both numbers, or neither. The runs with releases keep a whole crash record. */
-    if (!process->state.build && node->fatal.crashes->reached < host->agreement.agreed)
-        node->fatal.crashes->reached = host->agreement.agreed;
     process->state.program.checked = fl__replica_history_find_recorded(
         &run->history, run->history.position_count - 1, host->agreement.agreed);
     if (life->membership.replaces_victim &&
@@ -666,7 +644,7 @@ static void opened(void *context, struct fl_sim_life *life, uint32_t n, struct f
         process->actors[FL__ENGINE].busy_until = now(&process->driver) + 3 * FL__SECOND;
     fl__coordination_open(&process->state, node);
     if (process->state.build)
-        fl__releases_open(&process->state, node);
+        fl__releases_open(&process->state);
     fl__dispatcher_note_opened(&process->dispatcher, node);
     start_if_added(process);
 }
@@ -720,7 +698,8 @@ static bool is_settled(void *context)
         wrong_count += run->processes[n]->state.program.taint == FL__TAINT_WRONG;
         may_ask |= node->snapshots.mismatch.is_harmless;
     }
-    const bool can_decide = programs->is_compared && !programs->has_versions;
+    const bool can_decide =
+        programs->is_compared && !programs->has_versions && 2 * wrong_count != life->plan.data_count;
     const bool is_undecidable = wrong_count == life->plan.data_count || (may_ask && !can_decide);
     if (wrong_count > 0 && fl__exempt_if(life->result, FL__EXEMPT_NO_MAJORITY_STATE, is_undecidable))
         return true;
@@ -776,7 +755,7 @@ static void go_back(void *context, fl_index index)
 static void deploy(void *context)
 {
     struct run *run = context;
-    fl__rollouts_act(&run->history);
+    fl__releases_act(&run->history);
 }
 
 /* The life has a copy of the machine, which gets this run as its context. */
@@ -792,6 +771,7 @@ static void begin(void *context, struct fl_sim_life *life)
     life->is_machine_settled = is_settled;
     life->fill_machine_options = fill_options;
     life->deploy = deploy;
+    life->replaces_outvoted = true;
     fl__replica_history_init(&run->history, life, context);
     fl__replica_plan_draw(&run->plan, &run->history);
     fl__deadlines_draw(&run->history);

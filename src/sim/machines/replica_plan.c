@@ -45,7 +45,7 @@ static void plan_passing_faults(struct fl__replica_plan *plan, struct fl__replic
         history->pack_failure_chance = (uint32_t)fl__chance_octave(chance, 1, 16);
 }
 
-/* A build whose load() fails takes the place of loads that fail by chance. */
+/* A callback that fails by chance would spoil a trial. */
 static void plan_releases(struct fl__replica_plan *plan, struct fl__replica_history *history)
 {
     struct fl_sim_life *life = history->life;
@@ -59,7 +59,7 @@ static void plan_releases(struct fl__replica_plan *plan, struct fl__replica_hist
     if (life->plan.is_calm)
         plan->stall_chance = plan->slow_chance = 0;
     fl__releases_draw(history);
-    if (life->plan.is_calm)
+    if (life->plan.is_calm || !history->releases.is_named)
         history->failure_chance = 0;
 }
 

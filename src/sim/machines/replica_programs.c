@@ -35,13 +35,14 @@ void fl__replica_programs_draw(struct fl__replica_programs *programs, struct fl_
     const bool may_be_flawed = !is_lasting && !life->fatal_entries && !life->disaster.is_drawn;
     programs->is_strict = fl__chance_is(chance, 600);
     programs->summarizes = wrapper->apply_pack && fl__chance_is(chance, 500);
-    wrapper->results_may_vary = !programs->is_strict;
+    wrapper->stops_if_results_differ = programs->is_strict;
     if (life->plan.has_releases) /* Their builds take the place of versions and flaws. */
         return;
     programs->has_versions = fl__chance_is(chance, 500);
     /* The operator of fatal entries would skip a command that is too new, although it was acknowledged. */
     programs->has_new_commands =
         programs->has_versions && !is_lasting && !life->fatal_entries && fl__chance_is(chance, 800);
+    programs->ignores_new_commands = may_be_flawed && fl__chance_is(chance, 500);
     programs->keeps_old_member = fl__chance_is(chance, life->membership.every > 0 ? 600 : 100);
     /* The old member must count while it replaces its disk. */
     life->membership.replaces_victim = programs->has_new_commands && programs->keeps_old_member;
@@ -54,6 +55,7 @@ void fl__replica_programs_draw(struct fl__replica_programs *programs, struct fl_
         programs->flaw = FL__FLAW_REPLAY;
     else if ((programs->summarizes || !programs->is_strict) && fl__chance_is(chance, 400))
         programs->flaw = FL__FLAW_NOISE;
+    programs->ignores_new_commands &= programs->flaw >= FL__FLAW_REPLAY;
     if (fl__chance_is(chance, 200)) {
         wrapper->checksum = NULL;
         wrapper->is_canonical = false;
@@ -78,8 +80,6 @@ struct fl__replica_program fl__replica_programs_start(struct fl__replica_program
                               : (uint32_t)fl__chance_below(chance, FL__PROGRAM_VERSION_MAX);
     if (programs->has_versions && host->needs_fix)
         program.version = FL__PROGRAM_VERSION_MAX;
-    if (programs->life->plan.has_releases)
-        return program;                  /* The operator chooses its build. */
     if (programs->flaw == FL__FLAW_NONE) /* A new version may begin to summarize its results. */
         program.summarizes &= fl__chance_is(chance, 700);
     else if (programs->flaw == FL__FLAW_NOISE)
@@ -96,7 +96,7 @@ void fl__replica_programs_see_members(struct fl__replica_programs *programs, con
     const struct fl_sim_life *life = programs->life;
     struct fl__roster roster;
     uint32_t lowest = FL__PROGRAM_VERSION_MAX;
-    if (!(programs->has_versions || life->plan.has_releases) || !node->snapshots.configuration ||
+    if (!programs->has_versions || !node->snapshots.configuration ||
         fl__roster_from_entry(node->snapshots.configuration, &roster) != FL_OK)
         return;
     for (uint32_t n = 0; n < life->plan.data_count; n++)
@@ -124,17 +124,21 @@ void fl__replica_program_note_taint(struct fl__replica_programs *programs,
         life->nodes[n].had_wrong_state = true;
 }
 
-void fl__replica_program_apply(struct fl__replica_programs *programs, struct fl__replica_program *program,
+bool fl__replica_program_apply(struct fl__replica_programs *programs, struct fl__replica_program *program,
                                struct fl__life_node *member, uint64_t position, uint32_t version,
                                bool is_replay)
 {
     const bool is_checked = programs->is_strict && !programs->is_spoiled && position <= program->checked;
     const bool may_spoil = programs->may_spoil && has_faults(programs);
+    const bool is_unknown = version > program->version;
+    program->is_too_old |= is_unknown;
+    if (is_unknown && !(programs->ignores_new_commands && (is_checked || may_spoil)))
+        return false;
     if (version > program->newest)
         program->newest = (uint8_t)version;
     const bool may_fail = is_checked || (may_spoil && (is_replay || programs->flaw == FL__FLAW_MEMBER));
-    const bool goes_wrong =
-        program->is_faulty && may_fail && fl__chance_is(&programs->chance, programs->flaw_chance);
+    const bool goes_wrong = is_unknown || (program->is_faulty && may_fail &&
+                                           fl__chance_is(&programs->chance, programs->flaw_chance));
     if (goes_wrong && program->taint == FL__TAINT_NONE) {
         program->taint = is_checked ? FL__TAINT_FORBIDDEN : FL__TAINT_WRONG;
         if (is_checked)
@@ -142,6 +146,7 @@ void fl__replica_program_apply(struct fl__replica_programs *programs, struct fl_
         fl__replica_program_note_taint(programs, program, member);
         fl__life_tell(member, "user", false, is_checked ? "goes wrong in a replay" : "gets a wrong state");
     }
+    return true;
 }
 
 const char *fl__replica_program_find_alarm(const struct fl__replica_programs *programs,
@@ -153,10 +158,9 @@ const char *fl__replica_program_find_alarm(const struct fl__replica_programs *pr
     if (!fl__exempt_if(programs->life->result, FL__EXEMPT_WRONG_STATE,
                        program->was_wrong || programs->is_spoiled || is_noisy))
         fl__count_rule(programs->life->result, FL__RULE_ALARM);
-    /* A right member stops too, if a wrong one has answered the caller. */
-    if (report->has_stopped &&
-        !(programs->is_strict && (program->was_wrong || programs->is_spoiled || programs->lacks_informant)))
-        return "it stops for results that differ, although it is not strict, or no state ever was wrong";
+    if (report->has_stopped && !(programs->is_strict && (program->was_wrong || member->had_wrong_state ||
+                                                         programs->lacks_informant)))
+        return "it stops for results that differ, although it is not strict, or its state never was wrong";
     if (report->differs != 0 && !program->was_wrong && !programs->is_spoiled && !is_noisy)
         return "it reports results that differ, although they are equal";
     return NULL;

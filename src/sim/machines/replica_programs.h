@@ -1,8 +1,8 @@
 /* replica_programs.h - the imperfect programs of simulated replicas, and what must become of them.
  *
  * Each process runs a build of the application with one of three versions. A command needs a version, and
- * apply() refuses it while `lowest_version` is lower. After a rollback, a member may meet an entry that
- * needs a higher version, and must stop there. Some runs also have one of the flaws below.
+ * apply() refuses it while `lowest_version` is lower. After a rollback, a build may meet a command that it
+ * does not know. It then fails, or ignores the command. Some runs also have one of the flaws below.
  *
  * A flaw never touches the user's state. It sets a mark beside it, which snapshots, checksums and results
  * carry. So the rules of replica_history.h hold in all runs, and the simulator knows which state is wrong.
@@ -12,8 +12,7 @@
  *            but members that have not seen a digest count as if they had matched it.
  *   replay   If a strict member goes wrong at a command whose result it has checked in an earlier process,
  *            that state gives no result, and no member loads it.
- *   version  `lowest_version` never exceeds the highest version that a member has run, or the version
- *            of the program that runs the entry.
+ *   version  `lowest_version` never exceeds the highest version that a member has run.
  *   record   The log gets a digest of each result that a caller has got in peace.
  *   silent   If states differ in the end, a member reports it. A majority makes them equal, if it can. */
 #ifndef FL_SIM_MACHINES_REPLICA_PROGRAMS_H
@@ -53,7 +52,7 @@ struct fl__replica_programs {
     uint32_t flaw_chance; /* At each command, in a thousand. */
     bool is_strict, is_compared, summarizes;
     bool hides_flaw; /* Results do not show it. */
-    bool has_versions, has_new_commands, keeps_old_member;
+    bool has_versions, has_new_commands, ignores_new_commands, keeps_old_member;
     bool may_spoil, is_spoiled; /* A state is wrong where no rule forbids it. */
     /* Since then, a member has missed entries, and their digests, by a snapshot. */
     bool lacks_informant;
@@ -83,8 +82,8 @@ struct fl__replica_program fl__replica_programs_start(struct fl__replica_program
 /* The node is about to apply entries with its present members. */
 void fl__replica_programs_see_members(struct fl__replica_programs *programs, const struct fl_node *node);
 
-/* The command at `position` needs `version`. */
-void fl__replica_program_apply(struct fl__replica_programs *programs, struct fl__replica_program *program,
+/* The command at `position` needs `version`. False: the program cannot apply it. */
+bool fl__replica_program_apply(struct fl__replica_programs *programs, struct fl__replica_program *program,
                                struct fl__life_node *member, uint64_t position, uint32_t version,
                                bool is_replay);
 /* The state has its taint from a flaw or from a snapshot. */

@@ -111,25 +111,12 @@ static bool had_wrong_state(const struct fl_sim_life *life, const char *name)
     return false;
 }
 
-static bool had_any_wrong_state(const struct fl_sim_life *life)
-{
-    for (uint32_t n = 0; n < life->plan.count; n++)
-        if (life->nodes[n].had_wrong_state)
-            return true;
-    return false;
-}
-
-/* A quarantine may be over before the next census, but was_set_aside stays. */
+/* A quarantine may be over before the next census, but better_seen_at stays. */
 static void check_quarantine(const struct fl__life_node *node)
 {
     char text[160];
-    if (!node->node || !node->node->snapshots.quarantine.was_set_aside ||
+    if (!node->node || node->node->snapshots.quarantine.better_seen_at == 0 ||
         fl__exempt_if(node->life->result, FL__EXEMPT_WRONG_STATE, node->had_wrong_state))
-        return;
-    /* A dispute also sets the right state aside, and an operator may then choose another one. */
-    const bool is_outvoted = node->node->snapshots.quarantine.outvoted != 0 && !node->life->has_chosen_state;
-    if (fl__exempt_if(node->life->result, FL__EXEMPT_WRONG_STATE,
-                      !is_outvoted && had_any_wrong_state(node->life)))
         return;
     snprintf(text, sizeof text, "R21: %s has quarantined its state, which the simulator has not changed",
              node->name);
@@ -178,8 +165,6 @@ static void take_census(struct fl_sim_life *life)
         if (life->nodes[n].power == FL__POWER_ON)
             fl__upgrade_check_peers(&life->nodes[n]);
     look_at_all(life);
-    if (life->tenant->after_census)
-        life->tenant->after_census(life);
 }
 
 static void count_file(void *context, const char *path)

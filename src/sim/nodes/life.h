@@ -78,7 +78,6 @@ struct fl__life_node {
     bool is_halted;             /* It refuses to start: its disk is damaged or has failed. */
     bool restarts_at_once;      /* When its process has ended. */
     bool had_wrong_state;       /* The simulator has made its state wrong at some time. */
-    bool has_wrong_state;       /* It still has one. */
     bool has_loaded;            /* Its process has loaded a snapshot: its own, or one that it received. */
     fl_time_us start_at;        /* FL__NEVER: when somebody says so. */
     uint32_t call_count;        /* Open calls of its replica, of which the node may not know. */
@@ -131,7 +130,6 @@ struct fl__tenant {
     void (*check_turn)(struct fl_sim_life *life); /* After each turn: service/repair_costs.h, and more. */
     /* Looks, often: whether all that was asked is answered, and the nodes that count agree. */
     bool (*settle)(struct fl_sim_life *life);
-    void (*after_census)(struct fl_sim_life *life); /* May be NULL. */
     /* A hash of what the node holds, and after which entry. NULL: the tenant compares by itself. */
     uint64_t (*state)(const struct fl__life_node *node, fl_index *applied);
     void (*judge)(struct fl_sim_life *life);
@@ -216,10 +214,9 @@ struct fl_sim_life {
     const char *directory;                   /* Of a node, on its disk. */
     uint8_t cluster_id[16];
     uint32_t strikes;
-    uint32_t healthy;     /* In peace: nodes that are whole. */
-    bool heals_all;       /* The tenant wants more than a majority of them. */
-    fl_time_us choice_at; /* When the operator chooses a state (disputes.h); 0: no node waits for that. */
-    bool has_chosen_state;
+    uint32_t healthy;       /* In peace: nodes that are whole. */
+    bool heals_all;         /* The tenant wants more than a majority of them. */
+    bool replaces_outvoted; /* The nodes of a machine get options.replace_outvoted_state. */
     bool is_peace;
     bool is_over; /* All is told. */
     /* Some node knows the founding configuration to be committed, and the cluster can do without a node: see

@@ -13,7 +13,6 @@
 #include "sim/common/history.h"
 #include "sim/common/marks.h"
 #include "sim/common/sim.h"
-#include "sim/machines/disputes.h"
 #include "sim/machines/on_disk_faults.h"
 #include "sim/nodes/group_process.h"
 #include "sim/nodes/power.h"
@@ -257,10 +256,8 @@ static void apply(void *state, const struct fl_entry *entry, struct fl_request *
     lodging->is_offered = true;
     lodging->offered =
         (struct applied){.entry = hash_entry(entry), .time_us = entry->time_us, .lacks_state = true};
-    if (request) {
+    if (request)
         fl__upgrade_judge_command(lodging->node, entry);
-        fl__disputes_check_answer(lodging->node);
-    }
     if (request && entry->index > home->acknowledged)
         home->acknowledged = entry->index;
     lodging->machine.apply(lodging->machine.state, entry, request);
@@ -275,8 +272,6 @@ static void answer(void *state, struct fl_request *request, int outcome)
     struct lodging *lodging = state;
     if (outcome != FL_OK)
         lodging->probe = FL__PROBE_FAILED;
-    else
-        fl__disputes_check_answer(lodging->node);
     if (lodging->machine.answer && request != &lodging->probe_read)
         lodging->machine.answer(lodging->machine.state, request, outcome);
 }
@@ -464,6 +459,7 @@ static void on_opened(void *state, struct fl_node *opened, const struct fl_error
 static int open_node(struct fl__life_node *node, const struct fl_node_options *drawn)
 {
     struct fl_node_options options = *drawn;
+    options.replace_outvoted_state = node->life->replaces_outvoted;
     struct home *home = home_of(node->life);
     struct lodging *lodging = &home->lodgings[node->number];
     *lodging = (struct lodging){.home = home, .node = node};
@@ -680,7 +676,6 @@ const struct fl__tenant fl__machine_tenant = {
     .probe_state = probe_state,
     .check_turn = fl__repair_costs_check,
     .check_service = fl__service_check,
-    .after_census = fl__disputes_look,
     .settle = settle,
     .judge = judge,
     .replace_clients = replace_clients,

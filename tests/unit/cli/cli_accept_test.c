@@ -59,7 +59,8 @@ static struct fl_replica *open_replica(const struct place *place, struct counter
                                                .query = query,
                                                .save = save,
                                                .load = load,
-                                               .version = (uint32_t)counter->step};
+                                               .version = (uint32_t)counter->step,
+                                               .stops_if_results_differ = true};
     assert_int_equal(fl_replica_open(&replica, &options, &application, NULL), FL_OK);
     return replica;
 }
@@ -70,8 +71,8 @@ static int run(const char *verb, unsigned entry, const char *flags)
     char line[600], number[16] = "";
     if (entry != 0)
         (void)snprintf(number, sizeof number, "%u", entry);
-    (void)snprintf(line, sizeof line, FL_BUILD_DIR "/fairlead %s %s %s%s 2>&1 </dev/null", verb, number,
-                   flags, strstr(flags, "--dir") ? "" : " --node " ADMIN);
+    (void)snprintf(line, sizeof line, FL_BUILD_DIR "/fairlead %s %s %s --node " ADMIN " 2>&1 </dev/null",
+                   verb, number, flags);
     FILE *program = popen(line, "r");
     assert_non_null(program);
     said[fread(said, 1, sizeof said - 1, program)] = '\0';
@@ -92,14 +93,6 @@ static const char *await(const char *verb, const char *text)
     return said;
 }
 
-/* As after a kill, only the log has the last writes. */
-static void remove_checkpoint(const struct place *place)
-{
-    char checkpoint[sizeof place->path + 32];
-    (void)snprintf(checkpoint, sizeof checkpoint, "%s/n1/fairlead-checkpoint", place->path);
-    assert_int_equal(unlink(checkpoint), 0);
-}
-
 TEST(test_an_entry_with_new_results_is_never_skipped_but_can_be_accepted)
 {
     struct place place;
@@ -110,7 +103,6 @@ TEST(test_an_entry_with_new_results_is_never_skipped_but_can_be_accepted)
     for (int k = 0; k < 3; k++) /* Each entry has the digest of the one before. */
         assert_int_equal(fl_replica_write(replica, "+", 1, 0, NULL), FL_OK);
     fl_replica_free(replica);
-    remove_checkpoint(&place);
     replica = open_replica(&place, &changed);
     const unsigned entry = (unsigned)strtoul(await("status", "n1: entry ") + strlen("n1: entry "), NULL, 10);
     assert_non_null(strstr(said, "application version: 2 on n1"));
@@ -134,66 +126,28 @@ TEST(test_a_cut_is_accepted_only_for_its_entry_and_after_a_warning)
     struct place place;
     struct counter old = {.step = 1, .release = "one"}, changed = {.step = 2, .release = "two"};
     struct fl_result result;
+    char checkpoint[sizeof place.path + 32];
     place_make(&place);
     struct fl_replica *replica = open_replica(&place, &old);
     assert_int_equal(fl_replica_write(replica, "+", 1, 0, NULL), FL_OK);
     assert_int_equal(run("snapshot", 0, ""), 0);
     assert_int_equal(fl_replica_write(replica, "+", 1, 0, NULL), FL_OK);
     fl_replica_free(replica);
-    remove_checkpoint(&place);
+    (void)snprintf(checkpoint, sizeof checkpoint, "%s/n1/fairlead-checkpoint", place.path);
+    assert_int_equal(unlink(checkpoint), 0); /* As after a kill, only the log has the second write. */
     replica = open_replica(&place, &changed);
     const unsigned entry = (unsigned)strtoul(await("doctor", " skip ") + strlen(" skip "), NULL, 10);
-    assert_true(strstr(said, "(one ") && strstr(said, " --accept --node " ADMIN));
+    assert_true(strstr(said, "(one)") && strstr(said, " --accept --node " ADMIN));
     assert_int_equal(run("status", 0, "-o json"), 3);
-    assert_non_null(strstr(said, "\"two "));
+    assert_non_null(strstr(said, "\"two\""));
     assert_int_equal(run("skip", entry, "--force --yes"), 1);
     assert_int_equal(run("skip", entry + 1, "--accept --yes"), 1);
     assert_int_equal(run("skip", entry, "--accept"), 1);
     assert_non_null(strstr(said, "changes acknowledged data"));
     assert_int_equal(run("skip", entry, "--accept --yes"), 0);
-    assert_non_null(strstr(said, " recorded results have changed"));
     assert_int_equal(fl_replica_read(replica, "?", 1, 0, &result), FL_OK);
     assert_int_equal(*(const int *)result.data, 3);
     free(result.data);
     fl_replica_free(replica);
     place_remove(&place);
-}
-
-TEST(test_a_directory_takes_the_acceptance_whether_its_member_runs_or_not)
-{
-    for (int is_stopped = 0; is_stopped < 2; is_stopped++) {
-        struct place place;
-        struct counter old = {.step = 1, .release = "one"}, changed = {.step = 2, .release = "two"};
-        struct fl_result result;
-        char flags[sizeof place.path + 64];
-        place_make(&place);
-        struct fl_replica *replica = open_replica(&place, &old);
-        assert_int_equal(fl_replica_write(replica, "+", 1, 0, NULL), FL_OK);
-        fl_replica_free(replica);
-        remove_checkpoint(&place);
-        replica = open_replica(&place, &changed);
-        const unsigned entry = (unsigned)strtoul(await("doctor", " skip ") + strlen(" skip "), NULL, 10);
-
-        (void)snprintf(flags, sizeof flags, "--accept --dir %s/n1", place.path);
-        assert_int_equal(run("skip", entry, flags), 1); /* It has no terminal on which to ask. */
-        assert_non_null(strstr(said, "changes acknowledged data"));
-        (void)snprintf(flags, sizeof flags, "--accept --yes --timeout 500ms --dir %s/n1", place.path);
-        assert_int_equal(run("skip", entry + 1, flags), 1);
-        assert_non_null(strstr(said, "does not wait at entry"));
-
-        if (is_stopped)
-            fl_replica_free(replica);
-        (void)snprintf(flags, sizeof flags, "--accept --yes --timeout 90s --dir %s/n1", place.path);
-        assert_int_equal(run("skip", entry, flags), 0);
-        assert_non_null(strstr(said, is_stopped ? "start the new program" : "has accepted"));
-        if (is_stopped) {
-            changed.value = 0;
-            replica = open_replica(&place, &changed);
-        }
-        assert_int_equal(fl_replica_read(replica, "?", 1, 0, &result), FL_OK);
-        assert_int_equal(*(const int *)result.data, 2);
-        free(result.data);
-        fl_replica_free(replica);
-        place_remove(&place);
-    }
 }

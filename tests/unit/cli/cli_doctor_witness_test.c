@@ -342,7 +342,7 @@ TEST(test_two_different_states_are_left_to_the_operator)
     struct fl__exam *exam = make_long_log();
     exam->differences = &differences;
     ASSERT_FOUND(exam, FL__CODE_DIFFERENT, FL__CODE_WITNESS_SNAPSHOT);
-    assert_says("a witness has no state, and cannot decide");
+    assert_says("the cluster repairs neither node");
     assert_says("write these keys again");
     assert_true(says(FL__CODE_WITNESS_SNAPSHOT, "about which data nodes disagree"));
 }

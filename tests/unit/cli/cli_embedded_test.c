@@ -87,13 +87,13 @@ TEST(test_a_full_log_without_snapshots_is_not_waited_out)
     assert_says("fl_node_snapshots()");
 }
 
-TEST(test_each_disputed_member_is_named_with_the_command_that_chooses_it)
+TEST(test_an_outvoted_member_that_still_serves_does_not_repair_itself)
 {
     struct fl__exam *exam = make_embedded_exam("memory");
-    exam->survey.views[2].disputed = 4000;
-    list_faults(&exam->survey.views[2], FL__FAULT(DISPUTED));
+    exam->survey.views[2].outvoted = 4000;
+    list_faults(&exam->survey.views[2], FL__FAULT(OUTVOTED));
     ASSERT_FOUND(exam, 4020);
-    assert_says("skip 4000 --keep n3");
+    assert_says("fl_node_resync()");
 }
 
 TEST(test_top_names_the_application_and_has_no_columns_of_the_server)
@@ -104,7 +104,7 @@ TEST(test_top_names_the_application_and_has_no_columns_of_the_server)
     poll->survey = exam->survey;
     (void)snprintf(poll->survey.views[0].application, FL_NAME_MAX, "queue");
     poll->survey.views[2].outvoted = 4000;
-    list_faults(&poll->survey.views[2], FL__FAULT(QUARANTINED));
+    list_faults(&poll->survey.views[2], FL__FAULT(OUTVOTED));
     char *text = fl__top_render(poll, &(struct fl__look){.width = 160, .height = 24, .interval = 1000000});
     assert_non_null(strstr(text, "application: queue, with its state on disk"));
     assert_non_null(strstr(text, "APPLIED"));

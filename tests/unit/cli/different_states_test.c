@@ -8,7 +8,7 @@
  * the doctor's findings come to rest.
  *
  * A node ignores the majority's verdict, as those of 0.6.0 do, until the key "strict" names it. It then stays
- * in a quarantine until the key "fetch" does. The key "honest" makes it behave like any other server. */
+ * in a quarantine until the key "fetch" does. */
 #include <fairlead/server.h>
 
 #include "base/number.h"
@@ -87,8 +87,6 @@ static void on_timer(struct fl_io_op *op)
     struct fl__quarantine *quarantine = &fl_server_node(process->server)->snapshots.quarantine;
     if (is_meant(process, "strict"))
         *quarantine = (struct fl__quarantine){.resync_at = UINT64_MAX};
-    if (is_meant(process, "honest"))
-        quarantine->since = fl_server_node(process->server)->applier.applied;
     if (is_meant(process, "fetch"))
         quarantine->resync_at = 0;
     if (is_meant(process, "spoil"))
@@ -389,41 +387,11 @@ static void test_an_outvoted_node_serves_nothing_until_it_has_the_data_of_the_ma
     await_line(words, "keys     12,001", true, said, sizeof said);
 }
 
-/* n1 and n3 differ, and n2 is down. The wrong state gets into both snapshots of n3, so no rebuild helps. */
-static void test_the_doctor_says_how_to_choose_between_two_disputed_states(void **state)
-{
-    static char said[8000], words[200];
-    const struct fl__word get[] = {{"GET", 3}, {"key:700", 7}};
-    fill();
-    order(*state, "spoil", 3);
-    take_snapshot();
-    take_snapshot();
-    kill(processes[1], SIGKILL);
-    (void)waitpid(processes[1], NULL, 0);
-    processes[1] = 0;
-    order(*state, "honest", 1);
-    order(*state, "honest", 3);
-    await("snapshot", "n1", true, said, sizeof said);
-    await_reply(get, 2, "while its data differs from that of another node");
-    await("doctor", "--keep n1", true, said, sizeof said);
-    assert_says(said, "--keep n3");
-    await("skip 1 --keep n1 --yes", "n1 has not set its data aside at entry 1", true, words, sizeof words);
-    const char *advice = strstr(said, "--keep n1");
-    while (strncmp(advice, "skip ", 5) != 0)
-        advice--;
-    snprintf(words, sizeof words, FAIRLEAD " %.*s --yes 2>&1", (int)strcspn(advice, "\n"), advice);
-    assert_int_equal(system(words), 0);
-    await_reply(get, 2, "a value of some length");
-    await("doctor", "the data of n1 was disputed 1 time", true, said, sizeof said);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             test_the_doctor_names_the_keys_that_differ_until_they_are_written_again, start, stop),
-        cmocka_unit_test_setup_teardown(test_the_doctor_says_how_to_choose_between_two_disputed_states, start,
-                                        stop),
         cmocka_unit_test_setup_teardown(test_a_backup_has_what_most_nodes_have, start, stop),
         cmocka_unit_test_setup_teardown(
             test_an_outvoted_node_serves_nothing_until_it_has_the_data_of_the_majority, start, stop),

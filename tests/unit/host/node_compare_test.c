@@ -8,18 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Until its next load, a node only reports differences. node_quarantine_test.c tests the rest. */
-static void ignore_verdicts(struct nodes *nodes)
-{
-    for (uint32_t n = 0; n < nodes->count; n++)
-        nodes->hosts[n].node->snapshots.quarantine.since = UINT64_MAX;
-}
-
 static void begin(struct nodes *nodes, uint32_t count, uint64_t seed)
 {
     nodes_init(nodes, count, seed);
     nodes_open_all(nodes);
-    ignore_verdicts(nodes);
     for (uint32_t k = 0; k < 20; k++)
         (void)nodes_propose(nodes, (uint32_t)nodes_await_leader(nodes));
     nodes_must_settle(nodes, 10 * NODES_SECOND);
@@ -112,6 +104,7 @@ TEST(test_another_state_is_told_once_by_all_who_see_it)
         last--;
     assert_string_equal(last->peer, "n2");
     assert_true(last->event.index > 20);
+    assert_false(nodes_status(&nodes, 2).damaged); /* It goes on. */
     change(&nodes, 2);
     assert_odd(&nodes, 3, save(&nodes));
     change(&nodes, 2);
@@ -187,7 +180,9 @@ TEST(test_power_may_fail_at_any_moment_of_a_resync)
         nodes_run(&nodes, after_us);
         nodes_crash(&nodes, follower, FL__SURVIVES_SOME, after_us);
         assert_int_equal(nodes_open(&nodes, follower), FL_OK);
-        nodes_run(&nodes, 4 * NODES_SECOND); /* If it has loaded its own state again, it is outvoted. */
+        nodes_run(&nodes, 2 * NODES_SECOND);
+        assert_int_equal(fl_node_resync(nodes.hosts[follower].node), FL_OK);
+        nodes_run(&nodes, 2 * NODES_SECOND);
         assert_odd(&nodes, 3, nodes_status(&nodes, leader).snapshot);
         nodes_end(&nodes);
     }
@@ -204,10 +199,9 @@ TEST(test_a_difference_is_still_known_after_a_restart)
     nodes_open_all(&nodes);
     (void)nodes_await_leader(&nodes);
     nodes_run(&nodes, NODES_SECOND);
+    assert_odd(&nodes, 1, index);
     assert_int_equal(nodes_told(&nodes, 0, FL_NODE_DIVERGED), 2);
-    nodes_run(&nodes, 3 * NODES_SECOND);
-    assert_true(nodes_status(&nodes, 1).snapshot > index);
-    assert_odd(&nodes, 3, nodes_status(&nodes, 1).snapshot);
+    change(&nodes, 1);
     nodes_end(&nodes);
 }
 
@@ -224,7 +218,7 @@ static uint32_t count_told(const struct nodes *nodes, uint32_t n, fl_index index
 }
 
 /* The others have newer snapshots on their disks than the one that was away, and know the older one. It then
- * gets its state from the member that is not outvoted. */
+ * gets its state from the member that was not outvoted. */
 TEST(test_who_was_away_is_compared_by_what_both_have_had)
 {
     struct nodes nodes;
@@ -236,8 +230,6 @@ TEST(test_who_was_away_is_compared_by_what_both_have_had)
     nodes_close(&nodes, 1);
     (void)save(&nodes);
     fl_index last = save(&nodes);
-    nodes.hosts[0].node->snapshots.quarantine =
-        (struct fl__quarantine){.outvoted = index, .resync_at = UINT64_MAX};
     assert_int_equal(nodes_open(&nodes, 1), FL_OK);
     nodes_run(&nodes, 3 * NODES_SECOND);
     assert_int_equal(count_told(&nodes, 1, index), 2);

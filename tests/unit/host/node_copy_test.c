@@ -247,9 +247,6 @@ TEST(test_an_older_snapshot_is_not_finished_from_a_member_whose_state_had_diverg
 {
     struct copy copy;
     begin(&copy, false, 2 * MIB);
-    /* Like members of 0.11.0, the two begin no dispute, which would drop the wrong file. */
-    copy.nodes->hosts[copy.leader].node->snapshots.quarantine.since = UINT64_MAX;
-    copy.nodes->hosts[copy.other].node->snapshots.quarantine.since = UINT64_MAX;
     copy.nodes->hosts[copy.other].list[3] ^= 1;
     write_and_save(&copy);
     copy.nodes->hosts[copy.other].list[3] ^= 1;

@@ -463,8 +463,9 @@ TEST(test_checksums_show_a_diverged_member_and_a_resync_repairs_it)
     nodes_snapshot(nodes);
     assert_int_equal(nodes_told(nodes, leader, FL_NODE_DIVERGED), 1);
     assert_int_equal(nodes_told(nodes, wrong, FL_NODE_DIVERGED), 2);
+    assert_int_equal(fl_node_resync(nodes->hosts[wrong].node), FL_OK);
     expect_caught_up(&cluster, wrong);
-    assert_int_equal(cluster.hosts[leader].views_opened + cluster.hosts[(leader + 2) % 3].views_opened, 1);
+    assert_int_equal(cluster.hosts[leader].views_opened, 1);
     nodes_snapshot(nodes);
     assert_int_equal(nodes_status(nodes, leader).peers[wrong].diverged, 0);
     disk_end(&cluster);

@@ -1,5 +1,4 @@
-/* node_quarantine_test.c - outvoted and disputed states, in memory and on disk; and deferred checksums. */
-#include "host/node/host.h"
+/* node_quarantine_test.c - outvoted states, in memory and on disk; and deferred checksums. */
 #include "support/nodes_on_disk.h"
 #include "support/test.h"
 
@@ -10,7 +9,8 @@
 enum kind { IN_MEMORY, ON_DISK, KIND_COUNT };
 
 /* Returns the leader. */
-static uint32_t begin(struct disk_nodes *cluster, enum kind kind, uint32_t count, uint64_t seed)
+static uint32_t begin(struct disk_nodes *cluster, enum kind kind, uint32_t count, uint64_t seed,
+                      bool replaces)
 {
     if (kind == ON_DISK) {
         disk_init(cluster, count, seed);
@@ -19,6 +19,7 @@ static uint32_t begin(struct disk_nodes *cluster, enum kind kind, uint32_t count
         nodes_init(&cluster->nodes, count, seed);
     }
     cluster->defers_checksums = true;
+    cluster->nodes.options.replace_outvoted_state = replaces;
     nodes_open_all(&cluster->nodes);
     disk_write(cluster, 10);
     return nodes_await_leader(&cluster->nodes);
@@ -65,13 +66,6 @@ static void outvote(struct disk_nodes *cluster, uint32_t n)
     }
 }
 
-/* The node stays in its quarantine, as if each resync failed, until it restarts. */
-static void outvote_for_long(struct disk_nodes *cluster, uint32_t n)
-{
-    cluster->nodes.hosts[n].node->snapshots.quarantine.resync_at = UINT64_MAX;
-    outvote(cluster, n);
-}
-
 static void restart(struct nodes *nodes, uint32_t n)
 {
     nodes_crash(nodes, n, FL__SURVIVES_NONE, 0);
@@ -103,7 +97,6 @@ static void assert_all_good(struct disk_nodes *cluster)
         assert_false(is_outvoted(&cluster->nodes, n));
         assert_true(nodes_status(&cluster->nodes, n).ready);
         assert_int_equal(count_files(&cluster->nodes, n, "vote-outvoted"), 0);
-        assert_int_equal(count_files(&cluster->nodes, n, "vote-disputed"), 0);
     }
 }
 
@@ -117,16 +110,19 @@ static void compact_logs(struct disk_nodes *cluster)
     }
 }
 
-TEST(test_an_outvoted_leader_hands_over_and_serves_again_once_it_is_repaired_by_hand)
+TEST(test_an_outvoted_leader_hands_over_and_still_answers_without_the_option)
 {
     for (enum kind kind = 0; kind < KIND_COUNT; kind++) {
         struct disk_nodes cluster;
         struct nodes *nodes = &cluster.nodes;
-        const uint32_t wrong = begin(&cluster, kind, 3, 1);
-        outvote_for_long(&cluster, wrong);
+        const uint32_t wrong = begin(&cluster, kind, 3, 1, false);
+        outvote(&cluster, wrong);
         nodes_run(nodes, NODES_SECOND / 2);
         assert_int_not_equal(nodes_await_leader(nodes), wrong);
-        assert_int_equal(nodes_read(nodes, wrong)->outcome, FL_EUNAVAILABLE);
+        const struct nodes_ask *write = nodes_propose(nodes, wrong);
+        nodes_must_settle(nodes, NODES_SECOND);
+        assert_int_equal(write->outcome, FL_OK);
+        assert_false(nodes_status(nodes, wrong).damaged);
         flip(&cluster, wrong);
         compare(nodes);
         assert_all_good(&cluster);
@@ -140,8 +136,9 @@ TEST(test_an_outvoted_state_is_not_sent_even_after_a_restart)
     for (enum kind kind = 0; kind < KIND_COUNT; kind++) {
         struct disk_nodes cluster;
         struct nodes *nodes = &cluster.nodes;
-        const uint32_t wrong = begin(&cluster, kind, 3, 2), good = (wrong + 1) % 3, away = (wrong + 2) % 3;
-        outvote_for_long(&cluster, wrong);
+        const uint32_t wrong = begin(&cluster, kind, 3, 2, false), good = (wrong + 1) % 3,
+                       away = (wrong + 2) % 3;
+        outvote(&cluster, wrong);
         nodes_close(nodes, away);
         nodes_run(nodes, 10 * NODES_SECOND);
         compact_logs(&cluster);
@@ -154,6 +151,8 @@ TEST(test_an_outvoted_state_is_not_sent_even_after_a_restart)
         nodes_must_settle(nodes, 60 * NODES_SECOND);
         assert_true(nodes_status(nodes, good).snapshot_sent > 0);
         nodes_run(nodes, 20 * NODES_SECOND);
+        assert_int_equal(fl_node_resync(nodes->hosts[wrong].node), FL_OK);
+        nodes_run(nodes, 2 * NODES_SECOND);
         assert_all_good(&cluster);
         disk_end(&cluster);
     }
@@ -169,8 +168,8 @@ TEST(test_a_recovery_is_told_that_the_state_is_outvoted)
 {
     struct disk_nodes cluster;
     struct nodes *nodes = &cluster.nodes;
-    const uint32_t wrong = begin(&cluster, 0, 3, 2);
-    outvote_for_long(&cluster, wrong);
+    const uint32_t wrong = begin(&cluster, 0, 3, 2, false);
+    outvote(&cluster, wrong);
     for (uint32_t n = 0; n < 3; n++) {
         fl_index outvoted = 0;
         nodes_close(nodes, n);
@@ -182,16 +181,42 @@ TEST(test_a_recovery_is_told_that_the_state_is_outvoted)
     }
     nodes_open_all(nodes);
     nodes_run(nodes, 5 * NODES_SECOND);
+    assert_int_equal(fl_node_resync(nodes->hosts[wrong].node), FL_OK);
+    nodes_run(nodes, 5 * NODES_SECOND);
     disk_end(&cluster);
 }
 
-TEST(test_an_outvoted_member_answers_nothing_until_it_has_the_majoritys_state)
+TEST(test_no_member_stops_without_an_agreeing_majority_of_all_voters)
+{
+    static const struct {
+        uint32_t count, wrong, down;
+    } cases[] = {{2, 1, 0}, {3, 2, 0}, {3, 1, 1}, {4, 1, 1}, {5, 1, 2}};
+    for (size_t k = 0; k < KIND_COUNT * sizeof cases / sizeof *cases; k++) {
+        struct disk_nodes cluster;
+        struct nodes *nodes = &cluster.nodes;
+        const uint32_t count = cases[k / KIND_COUNT].count, wrong = cases[k / KIND_COUNT].wrong;
+        (void)begin(&cluster, (enum kind)(k % KIND_COUNT), count, 3, true);
+        for (uint32_t n = count - cases[k / KIND_COUNT].down; n < count; n++)
+            nodes_close(nodes, n);
+        for (uint32_t n = 0; n < wrong; n++)
+            flip(&cluster, n);
+        compare(nodes);
+        assert_true(nodes_told(nodes, 0, FL_NODE_DIVERGED) > 0);
+        for (uint32_t n = 0; n < count; n++)
+            assert_int_equal(nodes_told(nodes, n, FL_NODE_OUTVOTED), 0);
+        for (uint32_t n = 0; n < wrong; n++)
+            flip(&cluster, n);
+        disk_end(&cluster);
+    }
+}
+
+TEST(test_with_the_option_a_member_answers_nothing_until_it_has_the_majoritys_state)
 {
     for (uint32_t run = 0; run < 3 * KIND_COUNT; run++) {
         struct disk_nodes cluster;
         struct nodes *nodes = &cluster.nodes;
         const uint32_t wrong = run / KIND_COUNT;
-        (void)begin(&cluster, (enum kind)(run % KIND_COUNT), 3, 4);
+        (void)begin(&cluster, (enum kind)(run % KIND_COUNT), 3, 4, true);
         flip(&cluster, wrong);
         ask_to_compare(nodes);
         const struct nodes_ask *write;
@@ -222,7 +247,7 @@ TEST(test_a_resync_that_cannot_load_its_snapshot_ends_with_one_replay_of_the_who
 {
     struct disk_nodes cluster;
     struct nodes *nodes = &cluster.nodes;
-    const uint32_t wrong = (begin(&cluster, IN_MEMORY, 3, 4) + 1) % 3;
+    const uint32_t wrong = (begin(&cluster, IN_MEMORY, 3, 4, true) + 1) % 3;
     nodes->hosts[wrong].load_error = FL_ENOMEM;
     assert_int_equal(fl_node_resync(nodes->hosts[wrong].node), FL_OK);
     nodes_run(nodes, 5 * NODES_SECOND);
@@ -235,7 +260,7 @@ TEST(test_a_resync_that_cannot_load_its_snapshot_ends_with_one_replay_of_the_who
 TEST(test_the_new_state_comes_from_the_majority_and_not_from_any_leader)
 {
     struct disk_nodes cluster;
-    const uint32_t leader = begin(&cluster, ON_DISK, 5, 5);
+    const uint32_t leader = begin(&cluster, ON_DISK, 5, 5, true);
     cluster.hosts[leader].checksum_result = FL_EIO;
     outvote(&cluster, (leader + 1) % 5);
     nodes_run(&cluster.nodes, 5 * NODES_SECOND);
@@ -250,7 +275,7 @@ TEST(test_power_may_fail_on_any_member_at_any_moment_of_a_quarantine)
     for (uint32_t run = 0; run < 120; run++) {
         struct disk_nodes cluster;
         struct nodes *nodes = &cluster.nodes;
-        (void)begin(&cluster, (enum kind)(run % KIND_COUNT), 3, run + 1);
+        (void)begin(&cluster, (enum kind)(run % KIND_COUNT), 3, run + 1, true);
         outvote(&cluster, 0);
         const uint32_t failing = nodes_random(nodes, 3) == 0;
         const fl_time_us after_us = nodes_random(nodes, 60000);
@@ -272,11 +297,11 @@ TEST(test_power_may_fail_on_any_member_at_any_moment_of_a_quarantine)
 TEST(test_a_record_that_cannot_be_written_is_written_later)
 {
     struct disk_nodes cluster;
-    (void)begin(&cluster, ON_DISK, 3, 6);
+    (void)begin(&cluster, ON_DISK, 3, 6, false);
     fl__memory_fail(cluster.nodes.hosts[0].io,
                     &(struct fl__memory_failure){
                         .call = FL__CALL_OPEN, .path = "vote-outvoted", .count = 1, .error = FL_ENOSPC});
-    outvote_for_long(&cluster, 0);
+    outvote(&cluster, 0);
     nodes_run(&cluster.nodes, NODES_SECOND / 2);
     assert_int_equal(count_files(&cluster.nodes, 0, "vote-outvoted"), 0);
     nodes_run(&cluster.nodes, 2 * NODES_SECOND);
@@ -285,13 +310,13 @@ TEST(test_a_record_that_cannot_be_written_is_written_later)
     disk_end(&cluster);
 }
 
-TEST(test_an_outvoted_state_that_is_the_last_one_serves_only_when_an_operator_chooses_it)
+TEST(test_an_outvoted_state_is_sent_when_it_is_the_last_one)
 {
     struct disk_nodes cluster;
     struct nodes *nodes = &cluster.nodes;
-    (void)begin(&cluster, ON_DISK, 3, 7);
+    (void)begin(&cluster, ON_DISK, 3, 7, false);
     compact_logs(&cluster);
-    outvote_for_long(&cluster, 0);
+    outvote(&cluster, 0);
     for (uint32_t n = 1; n < 3; n++) {
         nodes_close(nodes, n);
         disk_put_back(&cluster, n, NULL);
@@ -301,11 +326,6 @@ TEST(test_an_outvoted_state_that_is_the_last_one_serves_only_when_an_operator_ch
         assert_int_equal(nodes_open(nodes, n), FL_OK);
         nodes_run(nodes, 60 * NODES_SECOND);
     }
-    assert_true(is_outvoted(nodes, 0));
-    assert_int_equal(cluster.hosts[1].installs + cluster.hosts[2].installs, 0);
-    assert_int_equal(
-        fl_node_skip(nodes->hosts[0].node, nodes_status(nodes, 0).outvoted, FL_SKIP_ACCEPT, NULL), FL_OK);
-    nodes_run(nodes, 60 * NODES_SECOND);
     assert_int_equal(cluster.hosts[1].installs + cluster.hosts[2].installs, 2);
     disk_write(&cluster, 1);
     disk_end(&cluster);
@@ -315,7 +335,7 @@ TEST(test_a_deferred_checksum_delays_no_write_and_costs_no_leadership)
 {
     struct disk_nodes cluster;
     struct nodes *nodes = &cluster.nodes;
-    const uint32_t leader = begin(&cluster, ON_DISK, 3, 8);
+    const uint32_t leader = begin(&cluster, ON_DISK, 3, 8, true);
     const struct fl_node_status before = nodes_status(nodes, leader);
     cluster.hosts[leader].checksum_result = FL_EBUSY;
     for (uint32_t k = 0; k < 3; k++) {
@@ -334,199 +354,12 @@ TEST(test_a_deferred_checksum_delays_no_write_and_costs_no_leadership)
 TEST(test_a_member_that_was_away_at_a_comparison_is_compared_later)
 {
     struct disk_nodes cluster;
-    (void)begin(&cluster, ON_DISK, 3, 9);
+    (void)begin(&cluster, ON_DISK, 3, 9, false);
     nodes_close(&cluster.nodes, 0);
     flip(&cluster, 0);
     compare(&cluster.nodes);
     assert_int_equal(nodes_open(&cluster.nodes, 0), FL_OK);
     nodes_run(&cluster.nodes, 3 * NODES_SECOND);
-    assert_int_equal(nodes_told(&cluster.nodes, 0, FL_NODE_OUTVOTED), 1);
-    disk_end(&cluster);
-}
-
-/* ----------------------------------------------------------------------------------------------- disputes */
-
-static bool is_disputed(const struct nodes *nodes, uint32_t n)
-{
-    return nodes_status(nodes, n).disputed != 0;
-}
-
-/* Returns as the dispute begins on that node. */
-static void dispute(struct disk_nodes *cluster, uint32_t n)
-{
-    flip(cluster, n);
-    ask_to_compare(&cluster->nodes);
-    for (uint32_t k = 0; !is_disputed(&cluster->nodes, n); k++) {
-        assert_true(k < 20000);
-        nodes_run(&cluster->nodes, 50);
-    }
-}
-
-static void assert_refuses(struct nodes *nodes, uint32_t n)
-{
-    assert_true(is_disputed(nodes, n) && nodes_status(nodes, n).damaged);
-    assert_int_equal(nodes_read(nodes, n)->outcome, FL_EUNAVAILABLE);
-}
-
-static void choose(struct nodes *nodes, uint32_t n)
-{
-    const fl_index entry = nodes_status(nodes, n).disputed;
-    assert_int_equal(fl_node_skip(nodes->hosts[n].node, entry + 1, FL_SKIP_ACCEPT, NULL), FL_EINVAL);
-    assert_int_equal(fl_node_skip(nodes->hosts[n].node, entry, FL_SKIP_ACCEPT, NULL), FL_OK);
-}
-
-TEST(test_without_a_majority_the_members_rebuild_their_states_and_serve_again)
-{
-    static const struct {
-        uint32_t count, wrong, down;
-    } cases[] = {{2, 1, 0}, {3, 2, 0}, {3, 1, 1}, {4, 1, 1}, {5, 1, 2}};
-    for (size_t k = 0; k < 2 * sizeof cases / sizeof *cases; k++) {
-        struct disk_nodes cluster;
-        struct nodes *nodes = &cluster.nodes;
-        const uint32_t count = cases[k / 2].count, running = count - cases[k / 2].down;
-        (void)begin(&cluster, IN_MEMORY, count, 3);
-        if (k % 2 == 1) /* Otherwise they begin with the empty state. */
-            compact_logs(&cluster);
-        for (uint32_t n = running; n < count; n++)
-            nodes_close(nodes, n);
-        for (uint32_t n = 0; n < cases[k / 2].wrong; n++)
-            flip(&cluster, n);
-        compare(nodes);
-        for (uint32_t n = 0; n < running; n++) {
-            assert_int_equal(nodes_told(nodes, n, FL_NODE_DISPUTED), 1);
-            assert_int_equal(nodes_told(nodes, n, FL_NODE_OUTVOTED), 0);
-            assert_true(nodes_status(nodes, n).ready && !is_wrong(&cluster, n));
-        }
-        for (uint32_t n = running; n < count; n++)
-            assert_int_equal(nodes_open(nodes, n), FL_OK);
-        restart(nodes, 0);
-        nodes_run(nodes, 5 * NODES_SECOND);
-        assert_all_good(&cluster);
-        disk_end(&cluster);
-    }
-}
-
-TEST(test_power_may_fail_at_any_moment_of_a_dispute_and_the_wrong_snapshot_is_never_loaded)
-{
-    for (uint32_t run = 0; run < 100; run++) {
-        struct disk_nodes cluster;
-        struct nodes *nodes = &cluster.nodes;
-        (void)begin(&cluster, IN_MEMORY, 2, run + 1);
-        compare(nodes);
-        disk_write(&cluster, 3);
-        dispute(&cluster, 0);
-        const uint32_t failing = run % 3 == 0;
-        nodes_run(nodes, 10000 + nodes_random(nodes, 40000)); /* The record takes four operations. */
-        nodes_crash(nodes, failing, FL__SURVIVES_SOME, run);
-        assert_int_equal(nodes_open(nodes, failing), FL_OK);
-        for (uint32_t k = 0; k < 1000; k++) {
-            nodes_run(nodes, 5000);
-            assert_false(is_wrong(&cluster, 0) || is_wrong(&cluster, 1));
-        }
-        assert_all_good(&cluster);
-        disk_end(&cluster);
-    }
-}
-
-/* The wrong state gets into both snapshots of node 0 while the nodes ignore that. Then node 2 goes down. */
-static void begin_lasting_dispute(struct disk_nodes *cluster, enum kind kind)
-{
-    struct nodes *nodes = &cluster->nodes;
-    (void)begin(cluster, kind, 3, 5);
-    compact_logs(cluster);
-    for (uint32_t n = 0; n < 3; n++)
-        nodes->hosts[n].node->snapshots.quarantine.since = UINT64_MAX;
-    flip(cluster, 0);
-    compare(nodes);
-    compare(nodes);
-    nodes_close(nodes, 2);
-    nodes_run(nodes, 2 * NODES_SECOND);
-    for (uint32_t n = 0; n < 2; n++)
-        nodes->hosts[n].node->snapshots.quarantine.since = nodes_status(nodes, n).last + 1;
-    compare(nodes);
-    nodes_run(nodes, 60 * NODES_SECOND);
-    assert_refuses(nodes, 0);
-    assert_refuses(nodes, 1);
-}
-
-TEST(test_states_that_still_differ_are_refused_until_a_majority_decides)
-{
-    for (enum kind kind = 0; kind < KIND_COUNT; kind++) {
-        struct disk_nodes cluster;
-        struct nodes *nodes = &cluster.nodes;
-        begin_lasting_dispute(&cluster, kind);
-        const uint64_t taken = nodes_status(nodes, 0).snapshot;
-        nodes_run(nodes, 200 * NODES_SECOND);
-        assert_int_equal(nodes_status(nodes, 0).snapshot, taken);
-        nodes_close(nodes, 1);
-        restart(nodes, 0);
-        nodes_run(nodes, 100 * NODES_SECOND);
-        assert_refuses(nodes, 0);
-        assert_int_equal(nodes_open(nodes, 1), FL_OK);
-        assert_int_equal(nodes_open(nodes, 2), FL_OK);
-        nodes_run(nodes, 30 * NODES_SECOND);
-        assert_all_good(&cluster);
-        disk_end(&cluster);
-    }
-}
-
-TEST(test_a_chosen_state_replaces_that_of_a_member_that_returns_later)
-{
-    for (enum kind kind = 0; kind < KIND_COUNT; kind++) {
-        struct disk_nodes cluster;
-        struct nodes *nodes = &cluster.nodes;
-        begin_lasting_dispute(&cluster, kind);
-        nodes_close(nodes, 0);
-        choose(nodes, 1);
-        nodes_run(nodes, NODES_SECOND);
-        restart(nodes, 1);
-        assert_false(is_disputed(nodes, 1));
-        const uint32_t dispute_count = nodes_told(nodes, 1, FL_NODE_DISPUTED);
-        assert_int_equal(nodes_open(nodes, 0), FL_OK);
-        nodes_run(nodes, 30 * NODES_SECOND);
-        assert_int_equal(nodes_told(nodes, 1, FL_NODE_DISPUTED), dispute_count);
-        assert_true(nodes_status(nodes, 0).ready && !is_wrong(&cluster, 0));
-        assert_int_equal(nodes_open(nodes, 2), FL_OK);
-        nodes_run(nodes, 5 * NODES_SECOND);
-        compare(nodes);
-        assert_all_good(&cluster);
-        assert_int_equal(count_files(nodes, 1, "vote-chosen"), 0);
-        disk_end(&cluster);
-    }
-}
-
-TEST(test_a_healthy_majority_does_not_pause_for_a_late_report)
-{
-    struct disk_nodes cluster;
-    struct nodes *nodes = &cluster.nodes;
-    const uint32_t good = begin(&cluster, IN_MEMORY, 3, 6), wrong = (good + 1) % 3, late = (good + 2) % 3;
-    nodes->hosts[late].is_slow_to_save = true;
-    flip(&cluster, wrong);
-    compare(nodes);
-    nodes_run(nodes, 30 * NODES_SECOND);
-    assert_int_equal(nodes_told(nodes, good, FL_NODE_DIVERGED), 1);
-    assert_int_equal(nodes_told(nodes, wrong, FL_NODE_OUTVOTED), 0);
-    nodes->hosts[late].is_slow_to_save = false;
-    nodes_run(nodes, 30 * NODES_SECOND);
-    assert_all_good(&cluster);
-    for (uint32_t n = 0; n < 3; n++)
-        assert_int_equal(nodes_told(nodes, n, FL_NODE_DISPUTED), 0);
-    disk_end(&cluster);
-}
-
-TEST(test_a_report_that_never_comes_is_not_awaited_for_ever)
-{
-    struct disk_nodes cluster;
-    (void)begin(&cluster, ON_DISK, 3, 7);
-    cluster.hosts[2].checksum_result = FL_EIO;
-    flip(&cluster, 0);
-    compare(&cluster.nodes);
-    assert_false(is_disputed(&cluster.nodes, 0));
-    nodes_run(&cluster.nodes, 15 * NODES_SECOND);
-    assert_refuses(&cluster.nodes, 0);
-    assert_refuses(&cluster.nodes, 1);
-    cluster.hosts[2].checksum_result = FL_OK;
-    nodes_run(&cluster.nodes, 60 * NODES_SECOND);
-    assert_all_good(&cluster);
+    assert_true(is_outvoted(&cluster.nodes, 0));
     disk_end(&cluster);
 }

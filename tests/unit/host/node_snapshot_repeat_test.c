@@ -99,22 +99,22 @@ TEST(test_one_more_marker_makes_up_for_all_that_were_missed)
     end(&cluster, 4);
 }
 
-/* A replica saves no state until the cluster has chosen its build, which may take minutes. */
+/* A replica saves no state until the cluster has admitted its build, which may take minutes. */
 TEST(test_a_node_that_may_not_save_asks_for_a_marker_only_once_it_may)
 {
     struct cluster cluster;
     begin(&cluster);
     cluster.slow = 0;
-    struct fl_node *undecided = cluster.nodes.hosts[cluster.leader].node;
+    struct fl_node *unadmitted = cluster.nodes.hosts[cluster.leader].node;
     const struct fl_node *other = cluster.nodes.hosts[cluster.first].node;
-    undecided->release.mode = FL__RELEASE_UNDECIDED;
+    unadmitted->release.mode = FL__RELEASE_UNADMITTED;
     mark_and_run(&cluster, SAVE_STEPS);
-    assert_int_equal(undecided->snapshots.taken, 0);
+    assert_int_equal(unadmitted->snapshots.taken, 0);
     assert_int_equal(other->snapshots.taken, 1);
 
-    undecided->release.mode = FL__RELEASE_RUNS;
+    unadmitted->release.mode = FL__RELEASE_RUNS;
     run(&cluster, SAVE_STEPS);
-    assert_int_equal(undecided->snapshots.taken, 1);
+    assert_int_equal(unadmitted->snapshots.taken, 1);
     assert_int_equal(other->snapshots.taken, 2);
     nodes_end(&cluster.nodes);
 }

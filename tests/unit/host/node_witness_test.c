@@ -6,7 +6,6 @@
 #include "host/members/poll.h"
 #include "host/node/faults.h"
 #include "host/node/host.h"
-#include "host/node/level.h"
 #include "host/snapshot/free_space.h"
 #include "log/log.h"
 #include "support/nodes.h"
@@ -183,22 +182,23 @@ TEST(test_a_write_waits_for_no_whole_chunk_while_a_witness_copies_a_snapshot)
     nodes_end(&nodes);
 }
 
-TEST(test_a_witness_copies_no_snapshot_until_the_rebuilt_states_agree)
+TEST(test_a_witness_copies_no_snapshot_while_the_states_differ)
 {
     begin(2, 1);
     flip(1);
     nodes.hosts[0].is_slow_to_save = true; /* The wrong snapshot is there first, and not compared yet. */
     write_on(0, 30);
-    const fl_index wrong = take_snapshot();
+    take_snapshot();
     assert_int_equal(status_of(2).snapshot, 0);
     nodes.hosts[0].is_slow_to_save = false;
-    for (uint32_t k = 0; k < 5000; k++) {
-        nodes_run(&nodes, SECOND / 1000);
-        assert_true(status_of(2).snapshot == 0 || status_of(2).snapshot > status_of(1).disputed);
-    }
-    assert_int_equal(nodes_told(&nodes, 1, FL_NODE_DISPUTED), 1);
-    assert_true(status_of(0).ready && status_of(1).ready);
-    assert_true(status_of(2).snapshot > wrong);
+    nodes_run(&nodes, 2 * SECOND);
+    write_on(0, 100);
+    take_snapshot();
+    assert_int_equal(status_of(2).snapshot, 0);
+    assert_int_equal(status_of(0).outvoted + status_of(1).outvoted, 0);
+    flip(1);
+    const fl_index agreed = take_snapshot();
+    assert_int_equal(status_of(2).snapshot, agreed);
     nodes_end(&nodes);
 }
 
@@ -225,23 +225,7 @@ TEST(test_the_copies_of_two_witnesses_outvote_no_state)
     nodes_run(&nodes, 10 * SECOND);
     assert_int_equal(nodes_told(&nodes, 1, FL_NODE_DIVERGED), 1);
     assert_int_equal(nodes_told(&nodes, 1, FL_NODE_OUTVOTED), 0);
-    nodes_end(&nodes);
-}
-
-TEST(test_a_witness_that_was_away_during_a_dispute_replaces_its_copy)
-{
-    const fl_index wrong = copy_wrong_snapshot();
-    nodes_close(&nodes, 3);
-    start(1);
-    nodes_run(&nodes, 10 * SECOND);
-    assert_int_equal(nodes_told(&nodes, 0, FL_NODE_DISPUTED), 1);
-    assert_int_equal(status_of(0).disputed, 0);
-    start(3);
-    nodes_run(&nodes, 10 * SECOND);
-    struct fl__snapshot_id kept[2];
-    fl__wal_snapshots(node_of(3)->wal, kept);
-    assert_true(kept[0].index > wrong);
-    assert_int_not_equal(kept[1].index, wrong);
+    flip(0);
     nodes_end(&nodes);
 }
 
@@ -249,11 +233,8 @@ TEST(test_a_witness_withholds_and_replaces_an_outvoted_copy)
 {
     const fl_index wrong = copy_wrong_snapshot();
     bool has_withheld = false;
-    nodes.hosts[1].is_slow_to_save = true; /* Without n2, the difference would begin a dispute. */
     start(1);
     start(2);
-    nodes_run(&nodes, SECOND / 10);
-    nodes.hosts[1].is_slow_to_save = false;
     for (uint32_t k = 0; k < 20000; k++) {
         nodes_run(&nodes, SECOND / 1000);
         has_withheld |= node_of(3)->snapshots.withholds_copy;
@@ -265,6 +246,7 @@ TEST(test_a_witness_withholds_and_replaces_an_outvoted_copy)
     fl__wal_snapshots(node_of(3)->wal, kept);
     assert_true(kept[0].index > wrong);
     assert_int_not_equal(kept[1].index, wrong);
+    flip(0);
     nodes_end(&nodes);
 }
 
@@ -379,25 +361,6 @@ static void let_witness_lead(void)
     set_link(0, 1, false);
     nodes_run(&nodes, 30 * SECOND);
     assert_int_equal(nodes_await_leader(&nodes), 2);
-}
-
-/* Only the members of a replica report builds. */
-TEST(test_a_witness_that_leads_begins_level_19_without_reports_on_builds)
-{
-    prepare(2, 1);
-    for (uint32_t n = 0; n < nodes.count; n++)
-        start(n);
-    fl__level_limit(node_of(0), FL__LEVEL_FLOOR);
-    start_all();
-    nodes_close(&nodes, 0);
-    start_all();
-    set_link(0, 1, false);
-    nodes_run(&nodes, 30 * SECOND);
-    assert_int_equal(node_of(2)->roster.level, FL__LEVEL_FLOOR);
-    assert_int_equal(fl_node_upgrade(node_of(2), true, NULL), FL_OK);
-    nodes_run(&nodes, 2 * SECOND);
-    assert_int_equal(node_of(0)->roster.level, FL__LEVEL_ONE_BUILD);
-    nodes_end(&nodes);
 }
 
 TEST(test_a_witness_leads_while_only_it_reaches_both_data_members)

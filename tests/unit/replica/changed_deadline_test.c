@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define PORT 24370
+#define FATAL_SIZE 5 /* A command of this size fails on all members. */
 
 static void set_timer(int n, uint64_t delay_us)
 {
@@ -19,13 +20,30 @@ static uint64_t return_later_deadline(void *state)
     return deadline_us == 0 ? UINT64_MAX : deadline_us + 1;
 }
 
-static void begin(bool is_strict)
+static void (*usual_apply)(void *state, const struct fl_command *command, struct fl_output *result);
+
+static void apply_or_fail(void *state, const struct fl_command *command, struct fl_output *result)
+{
+    if (command->size == FATAL_SIZE)
+        fl_apply_fail(result, "the test fails this command");
+    else
+        usual_apply(state, command, result);
+}
+
+static void ignore(void *context, int outcome, const void *result, size_t size)
+{
+    (void)context, (void)outcome, (void)result, (void)size;
+}
+
+static void begin_with_trials(bool is_strict)
 {
     faulty_begin(PORT, 1, 3);
+    usual_apply = faulty[0].application.apply;
     for (int n = 0; n < 3; n++) {
+        faulty[n].application.apply = apply_or_fail;
         faulty_use_timers(n);
         faulty[n].application.is_canonical = true;
-        faulty[n].application.results_may_vary = !is_strict;
+        faulty[n].application.stops_if_results_differ = is_strict;
         faulty[n].options.build = "first";
         faulty_start(n);
     }
@@ -47,39 +65,63 @@ static void fire_timer(int n)
     AWAIT(faulty_read(n) == value + 1);
 }
 
-static void restart_with(int n, const char *build, uint64_t (*next_timer)(void *state))
+static void restart_with(int n, uint64_t (*next_timer)(void *state))
 {
     faulty_read(n);
     faulty_stop(n);
     faulty[n].application.next_timer = next_timer;
-    faulty[n].options.build = build;
+    faulty[n].options.build = "changed";
     faulty_start(n);
 }
 
-TEST(test_a_build_with_another_deadline_takes_over_by_a_switch)
+TEST(test_a_build_with_another_deadline_fails_its_trial_and_takes_over_by_a_switch)
 {
-    begin(true);
+    begin_with_trials(true);
     fire_timer(0);
-    restart_with(2, "changed", return_later_deadline);
-    AWAIT(status_of(2).is_standing_by);
-    restart_with(1, "changed", return_later_deadline);
+    restart_with(2, return_later_deadline);
+    AWAIT(strcmp(look(2)->report.verdict, "changed") == 0);
+    assert_non_null(strstr(look(2)->report.verdict_detail, "the timer's deadline is"));
+    restart_with(1, return_later_deadline);
     fire_timer(1);
     assert_int_equal(faulty_read(2), 5);
     faulty_end();
 }
 
-TEST(test_another_deadline_under_a_fixed_build_is_noticed_at_the_first_timer)
+TEST(test_a_trial_compares_the_timers_before_a_skipped_entry)
 {
-    begin(true);
-    restart_with(2, "first", return_later_deadline);
-    faulty_read(2);
-    set_timer(0, 200000);
-    /* The log has the leader's deadline, and any member may lead. */
-    AWAIT(has_logged(0, "the timer's deadline is") || has_logged(2, "the timer's deadline is"));
+    begin_with_trials(true);
+    fire_timer(0);
+    assert_int_equal(fl_replica_submit(faulty[0].replica, "fatal", FATAL_SIZE, UINT64_MAX, ignore, NULL),
+                     FL_OK);
+    for (int n = 0; n < 3; n++)
+        AWAIT(look(n)->status.fatal != 0);
+    AWAIT(faulty_skip(tries % 3, FL_SKIP_EVERYWHERE) == FL_OK);
+    faulty_write(0);
+    restart_with(2, return_later_deadline);
+    AWAIT(status_of(2).is_standing_by || status_of(2).is_ready);
+    assert_non_null(strstr(look(2)->report.verdict_detail, "the timer's deadline is"));
     faulty_end();
 }
 
-/* With the later deadline, a member would leave the timer out if its entry has exactly the old deadline as
+static bool has_stopped_at_deadline(int n)
+{
+    return strstr(look(n)->status.damage, "the timer's deadline is") != NULL;
+}
+
+TEST(test_a_deadline_that_no_trial_has_seen_stops_one_of_the_builds_at_its_first_timer)
+{
+    begin_with_trials(true);
+    restart_with(2, return_later_deadline);
+    faulty_read(2);
+    set_timer(0, 200000);
+    /* The leader's build runs the timer, and any member may lead. */
+    AWAIT(has_stopped_at_deadline(0) || has_stopped_at_deadline(2));
+    const int running = has_stopped_at_deadline(0) ? 2 : 0;
+    AWAIT(faulty[running].calls[FL__CALLBACK_TIMER] >= 1);
+    faulty_end();
+}
+
+/* With the later deadline, a timer would not fire in the replay if its entry has exactly the old deadline as
  * its time. The state would then differ too. */
 static uint64_t return_earlier_deadline(void *state)
 {
@@ -87,13 +129,12 @@ static uint64_t return_earlier_deadline(void *state)
     return deadline_us == 0 ? UINT64_MAX : deadline_us - 1;
 }
 
-TEST(test_if_results_may_vary_another_deadline_is_only_reported)
+TEST(test_without_the_option_another_deadline_is_only_reported)
 {
-    begin(false);
-    restart_with(2, "first", return_earlier_deadline);
-    fire_timer(2);
-    AWAIT(has_logged(0, "has another deadline") || has_logged(2, "has another deadline"));
-    for (int n = 0; n < 3; n++)
-        assert_int_equal(faulty_read(n), 4);
+    begin_with_trials(false);
+    fire_timer(0);
+    restart_with(2, return_earlier_deadline);
+    assert_int_equal(faulty_read(2), 4);
+    assert_true(has_logged(2, "has another deadline than the leader had"));
     faulty_end();
 }

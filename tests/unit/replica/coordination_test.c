@@ -545,6 +545,7 @@ static void restart_with(int n, const char *build, enum trouble trouble)
     faulty[n].options.build = build;
     faulty[n].troubles[FL__CALLBACK_TIMER] = trouble;
     faulty_start(n);
+    faulty_read(n);
 }
 
 TEST(test_a_skip_suspends_timers_until_the_deadline_or_the_build_changes)
@@ -553,6 +554,7 @@ TEST(test_a_skip_suspends_timers_until_the_deadline_or_the_build_changes)
     for (int n = 0; n < 3; n++) {
         faulty_use_timers(n);
         faulty[n].options.build = "faulty";
+        faulty[n].options.trial_only_reports = true; /* So both builds serve at once, without a switch. */
         faulty[n].troubles[FL__CALLBACK_TIMER] = TROUBLE_FAILS;
         faulty_start(n);
     }
@@ -566,13 +568,16 @@ TEST(test_a_skip_suspends_timers_until_the_deadline_or_the_build_changes)
     for (int n = 0; n < 3; n++) {
         faulty_snapshot(n);
         restart_with(n, "faulty", TROUBLE_FAILS);
-        assert_int_equal(faulty_read(n), 3);
         AWAIT(look(n)->report.is_timer_skipped);
         assert_false(has_logged(n, "which it had applied"));
     }
-    for (int n = 0; n < 2; n++) /* The third member stands by with the faulty build. */
+    for (int n = 0; n < 3; n++) {
+        for (int k = 0; k < 3; k++)
+            AWAIT(look(k)->report.is_timer_skipped);
+        assert_int_equal(faulty_read(n), 3);
         restart_with(n, "corrected", TROUBLE_NONE);
-    for (int n = 0; n < 2; n++)
+    }
+    for (int n = 0; n < 3; n++)
         AWAIT(faulty_read(n) == 4 && !look(n)->report.is_timer_skipped);
     faulty_end();
 }

@@ -39,15 +39,16 @@ static bool timer(void *state, const struct fl_command *now)
     return true;
 }
 
-/* The member is strict, and has an empty state. */
+/* The member is guarded, and has an empty state. */
 static void begin(void)
 {
     static struct fl__actor_driver driver = {.lock = do_nothing, .unlock = do_nothing};
     memset(&member, 0, sizeof member);
     member.level = FL__LEVEL_INPUTS;
     member.dispatcher.driver = &driver;
-    member.dispatcher.application = (struct fl_application){.next_timer = next_timer, .timer = timer};
-    member.dispatcher.build.id = OWN_BUILD;
+    member.dispatcher.application =
+        (struct fl_application){.next_timer = next_timer, .timer = timer, .stops_if_results_differ = true};
+    member.dispatcher.build.id = member.dispatcher.timer.build = OWN_BUILD;
 }
 
 static fl_index apply(struct fl__pack_head head, bool is_skipped)
@@ -160,35 +161,26 @@ TEST(test_a_difference_from_the_same_build_stops_a_member_only_where_it_has_agre
 
 TEST(test_a_program_that_has_opted_out_follows_its_own_deadline_and_reports_the_difference)
 {
-    for (uint64_t deadline_us = NOW_US; deadline_us <= NOW_US + 1; deadline_us++) {
-        begin();
-        member.dispatcher.application.results_may_vary = true;
-        sessions->check.agreement.agreed = 2;
-        const fl_index fired_at = fire(write_deadline(deadline_us), 500, OTHER_BUILD);
-        const bool is_due = deadline_us == NOW_US;
-        assert_differs_at(is_due ? 0 : fired_at, false);
-        assert_int_equal(member.timer_count, is_due);
-        assert_true(member.dispatcher.timer.has_named_difference);
-    }
-}
-
-TEST(test_a_member_stops_at_a_timer_of_a_higher_version_and_appends_none)
-{
-    begin();
-    const fl_index found_at = write_deadline(500);
-    sessions->has_lowest_version = true;
-    sessions->lowest_version = 1;
-    assert_true(fl__timer_find_due(&member.dispatcher).is_held);
-    (void)fire(found_at, 500, OWN_BUILD);
-    assert_non_null(strstr(sessions->failure, "all members had version 1"));
-    assert_int_equal(member.timer_count, 0);
+    for (int way = 0; way < 3; way++)
+        for (uint64_t deadline_us = NOW_US; deadline_us <= NOW_US + 1; deadline_us++) {
+            begin();
+            member.dispatcher.application.stops_if_results_differ = way != 0;
+            member.dispatcher.build.only_reports = way == 1;
+            member.dispatcher.build.id = way == 2 ? 0 : OWN_BUILD;
+            sessions->check.agreement.agreed = 2;
+            const fl_index fired_at = fire(write_deadline(deadline_us), 500, OTHER_BUILD);
+            const bool is_due = deadline_us == NOW_US;
+            assert_differs_at(is_due ? 0 : fired_at, false);
+            assert_int_equal(member.timer_count, is_due);
+            assert_true(member.dispatcher.timer.has_named_difference);
+        }
 }
 
 TEST(test_an_invalid_deadline_stops_any_member_until_an_operator_accepts_it)
 {
     for (fl_index accepted = 1; accepted <= 2; accepted++) {
         begin();
-        member.dispatcher.application.results_may_vary = true;
+        member.dispatcher.application.stops_if_results_differ = false;
         sessions->check.agreement.accepted = accepted;
         assert_differs_at(fire(write_deadline(FL__DEADLINE_INVALID), 500, OWN_BUILD), accepted == 1);
     }
@@ -229,7 +221,7 @@ TEST(test_a_snapshot_at_any_entry_hides_no_difference)
 TEST(test_a_member_that_has_added_a_timer_reports_that_after_a_snapshot)
 {
     begin();
-    member.dispatcher.application.results_may_vary = true;
+    member.dispatcher.application.stops_if_results_differ = false;
     const fl_index fired_at = fire_overtaken(700);
     save_and_load();
     record(fired_at, NOW_US + 1, OTHER_BUILD);

@@ -49,7 +49,7 @@ static void apply(void *state, const struct fl_command *command, struct fl_outpu
         fl_output_write(result, zeros, sizeof zeros);
 }
 
-static const struct fl_application application = {.apply = apply, .version = UINT32_MAX};
+static const struct fl_application application = {.apply = apply};
 
 static void done(void *context, int outcome, const void *result, size_t size)
 {

@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define EXECUTABLE 11
+#define OTHER_EXECUTABLE 12
 #define STATE_MAX 200000 /* More than three of the blocks in which bytes are hashed. */
 
 enum comparison { BY_BYTES, BY_CHECKSUM, BY_CHECKSUM_OF_VIEW, COMPARISON_COUNT };
@@ -49,6 +51,8 @@ static bool save(void *context, struct fl_output *out)
     const struct state *state = context;
     member.save_count++;
     member.saved_level = fl_output_level(out);
+    if (member.is_binding)
+        fl_output_set_fingerprint(out, 1);
     return fl_output_write(out, state->bytes, state->size) && !member.fails_to_save;
 }
 
@@ -123,7 +127,7 @@ static void stop(void)
     memset(&member, 0, sizeof member);
 }
 
-static void start(enum comparison comparison, enum fault fault)
+static void start(enum comparison comparison, uint64_t executable, enum fault fault)
 {
     static struct fl__actor_driver driver = {
         .lock = do_nothing, .unlock = do_nothing, .now = now, .wake = wake};
@@ -137,13 +141,13 @@ static void start(enum comparison comparison, enum fault fault)
                                                .take_view = has_views ? take_view : NULL,
                                                .release_view = has_views ? release_view : NULL,
                                                .checksum = comparison == BY_BYTES ? NULL : checksum,
-                                               .is_canonical = comparison == BY_BYTES,
-                                               .checks_own_saves = member.is_binding};
+                                               .is_canonical = comparison == BY_BYTES};
     member.fault = fault;
     assert_int_equal(fl__dispatcher_init(&member.dispatcher, &driver, &application,
                                          (struct fl__logger){log_line, NULL}, 0,
                                          &(struct fl_error_report){0}),
                      FL_OK);
+    fl__load_check_name_program(&member.dispatcher, executable);
     member.dispatcher.opened = &member.node;
     member.snapshots = fl__transfer_functions(&member.dispatcher);
 }
@@ -155,12 +159,12 @@ static void fill_state(size_t size)
         member.state.bytes[k] = (uint8_t)(k % 251 + 1);
 }
 
-/* A process saves a state of this size, and ends. */
+/* A process of EXECUTABLE saves a state of this size, and ends. */
 static void make_snapshot(enum comparison comparison, uint32_t level, size_t size)
 {
     uint8_t bytes[4096];
     int64_t count;
-    start(comparison, LOADS_RIGHTLY);
+    start(comparison, EXECUTABLE, LOADS_RIGHTLY);
     fill_state(size);
     fl__sessions_apply(&member.dispatcher.sessions, &member.dispatcher.application,
                        &(struct fl_entry){.index = 1, .level = level}, (struct fl_io_buffer){0}, 0);
@@ -207,7 +211,7 @@ TEST(test_a_correct_load_gets_exactly_the_saved_bytes_and_causes_no_message)
         for (uint32_t level = FL__LEVEL_INPUTS - 1; level <= FL__LEVEL_INPUTS; level++)
             for (size_t k = 0; k < sizeof sizes / sizeof *sizes; k++) {
                 make_snapshot(comparison, level, sizes[k]);
-                start(comparison, LOADS_RIGHTLY);
+                start(comparison, EXECUTABLE, LOADS_RIGHTLY);
                 fill_state(3);
                 assert_true(load_snapshot());
                 assert_int_equal(member.state.size, sizes[k]);
@@ -222,34 +226,46 @@ TEST(test_a_snapshot_below_level_18_ends_with_the_bytes_of_the_application)
     assert_memory_equal(snapshot.data + snapshot.size - 3, "\1\2\3", 3);
 }
 
-TEST(test_a_wrong_load_of_the_same_version_fails_and_a_corrected_one_recovers)
+TEST(test_a_wrong_load_of_the_same_program_fails_and_a_corrected_one_recovers)
 {
     for (enum comparison comparison = 0; comparison < COMPARISON_COUNT; comparison++) {
         make_snapshot(comparison, FL__LEVEL_INPUTS, STATE_MAX - 1);
-        start(comparison, LOSES_A_BYTE);
+        start(comparison, EXECUTABLE, LOSES_A_BYTE);
         assert_false(load_snapshot());
         assert_problem("load() gives another state than was saved");
         stop();
-        start(comparison, LOADS_RIGHTLY);
+        start(comparison, OTHER_EXECUTABLE, LOADS_RIGHTLY);
         assert_true(load_snapshot());
         assert_string_equal(member.log, "");
         stop();
     }
 }
 
-TEST(test_a_difference_only_warns_if_the_version_of_the_snapshot_is_unknown)
+TEST(test_the_option_build_names_the_program_whatever_the_executable)
 {
-    make_snapshot(BY_BYTES, FL__LEVEL_INPUTS - 1, 3);
-    start(BY_BYTES, LOSES_A_BYTE);
-    assert_true(load_snapshot());
-    assert_non_null(strstr(member.log, "Otherwise load() is wrong"));
+    make_snapshot(BY_BYTES, FL__LEVEL_INPUTS, 3);
+    start(BY_BYTES, OTHER_EXECUTABLE, LOSES_A_BYTE);
+    member.dispatcher.build.id = EXECUTABLE; /* The number that the snapshot has for its program. */
+    fl__load_check_name_program(&member.dispatcher, OTHER_EXECUTABLE);
+    assert_false(load_snapshot());
     stop();
+}
+
+TEST(test_a_difference_only_warns_if_another_or_an_unknown_program_has_saved_the_snapshot)
+{
+    for (int is_old = 0; is_old < 2; is_old++) {
+        make_snapshot(BY_BYTES, is_old ? FL__LEVEL_INPUTS - 1 : FL__LEVEL_INPUTS, 3);
+        start(BY_BYTES, is_old ? EXECUTABLE : OTHER_EXECUTABLE, LOSES_A_BYTE);
+        assert_true(load_snapshot());
+        assert_non_null(strstr(member.log, "Otherwise load() is wrong"));
+        stop();
+    }
 }
 
 TEST(test_a_snapshot_of_another_version_is_not_compared)
 {
     make_snapshot(BY_CHECKSUM, FL__LEVEL_INPUTS, 3);
-    start(BY_CHECKSUM, LOSES_A_BYTE);
+    start(BY_CHECKSUM, EXECUTABLE, LOSES_A_BYTE);
     member.dispatcher.application.version++;
     assert_true(load_snapshot());
     assert_string_equal(member.log, "");
@@ -261,7 +277,7 @@ TEST(test_a_load_that_keeps_old_data_fails_at_the_reset_and_for_any_snapshot)
     for (enum comparison comparison = 0; comparison < COMPARISON_COUNT; comparison++)
         for (uint32_t level = FL__LEVEL_INPUTS - 1; level <= FL__LEVEL_INPUTS; level++) {
             make_snapshot(comparison, level, 3);
-            start(comparison, KEEPS_OLD_DATA);
+            start(comparison, OTHER_EXECUTABLE, KEEPS_OLD_DATA);
             assert_true(load_snapshot()); /* A new process has no old data. */
             assert_false(reset());
             assert_problem("load() keeps old data");
@@ -274,7 +290,7 @@ TEST(test_a_load_that_keeps_old_data_fails_at_the_reset_and_for_any_snapshot)
 TEST(test_a_load_that_passes_the_check_makes_up_for_a_wrong_reset)
 {
     make_snapshot(BY_BYTES, FL__LEVEL_INPUTS, 3);
-    start(BY_BYTES, IGNORES_THE_EMPTY_STATE);
+    start(BY_BYTES, EXECUTABLE, IGNORES_THE_EMPTY_STATE);
     fill_state(5);
     assert_true(load_snapshot());
     assert_string_equal(member.dispatcher.supervisor.problem, "");
@@ -285,7 +301,7 @@ TEST(test_a_load_that_passes_the_check_makes_up_for_a_wrong_reset)
 TEST(test_a_member_that_cannot_save_loads_with_a_warning)
 {
     make_snapshot(BY_CHECKSUM_OF_VIEW, FL__LEVEL_INPUTS, 3);
-    start(BY_CHECKSUM_OF_VIEW, LOADS_RIGHTLY);
+    start(BY_CHECKSUM_OF_VIEW, EXECUTABLE, LOADS_RIGHTLY);
     member.fails_to_save = true;
     assert_true(load_snapshot());
     assert_non_null(strstr(member.log, "cannot check load()"));
@@ -296,17 +312,17 @@ TEST(test_the_check_saves_at_the_level_of_the_snapshot)
 {
     make_snapshot(BY_BYTES, FL__LEVEL_INPUTS, 3);
     fl__store32(snapshot.data + snapshot.size - 4, 77);
-    start(BY_BYTES, LOADS_RIGHTLY);
+    start(BY_BYTES, EXECUTABLE, LOADS_RIGHTLY);
     assert_true(load_snapshot());
     assert_int_equal(member.saved_level, 77);
     stop();
 }
 
-TEST(test_a_binding_that_checks_its_saves_is_not_checked)
+TEST(test_a_binding_with_fingerprints_is_not_checked)
 {
     make_snapshot(BY_CHECKSUM, FL__LEVEL_INPUTS, 3);
     member.is_binding = true;
-    start(BY_CHECKSUM, LOSES_A_BYTE);
+    start(BY_CHECKSUM, EXECUTABLE, LOSES_A_BYTE);
     assert_true(load_snapshot());
     assert_int_equal(member.state.size, 3);
     assert_int_equal(member.save_count, 1); /* That of the empty state. */
@@ -317,7 +333,7 @@ TEST(test_a_snapshot_without_its_trailer_is_refused)
 {
     make_snapshot(BY_BYTES, FL__LEVEL_INPUTS, 0);
     snapshot.size--;
-    start(BY_BYTES, LOADS_RIGHTLY);
+    start(BY_BYTES, EXECUTABLE, LOADS_RIGHTLY);
     assert_false(load_snapshot());
     assert_problem("it ends before its trailer");
     stop();

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -29,6 +28,7 @@ static enum callback slow;
 static bool is_fatal; /* The slow callback itself ends the process. */
 static bool may_stop;
 static atomic_int outcome;
+static atomic_bool has_passed_trial;
 static atomic_bool has_reported_crash;
 static atomic_bool may_return;    /* The slow callback ends. */
 static _Atomic pid_t predecessor; /* The next flock() lets this process finish, and waits for its exit. */
@@ -101,6 +101,8 @@ static void log_line(void *context, int level, const char *line)
         _exit(BLAMED);
     if (strstr(line, "before the work in which") && !is_fatal)
         outcome = DELAYED;
+    if (strstr(line, "has passed its trial"))
+        has_passed_trial = true;
     if (strstr(line, "process ended in"))
         has_reported_crash = true;
     if (strstr(line, "creates a cluster"))
@@ -115,7 +117,7 @@ static void start(char build)
     const struct fl_replica_options options = {.directory = place.path,
                                                .name = "n0",
                                                .members = "n0=127.0.0.1:24315",
-                                               .build = "one logic",
+                                               .build = name,
                                                .log = log_line,
                                                .tune = tune,
                                                .context = name};
@@ -129,7 +131,7 @@ static void start(char build)
     name[0] = build;
     counter = 0;
     outcome = RUNS;
-    has_reported_crash = false;
+    has_passed_trial = has_reported_crash = false;
     assert_int_equal(fl_replica_open(&replica, &options, &application, NULL), FL_OK);
 }
 
@@ -151,9 +153,6 @@ static void begin(bool has_snapshot)
     for (bool is_taken = false; has_snapshot && !is_taken; usleep(50000))
         assert_int_equal(fl_replica_with_node(replica, take_snapshot, &is_taken), FL_OK);
     fl_replica_free(replica);
-    char checkpoint[sizeof place.path + 32]; /* Without that file, a start replays the write. */
-    (void)snprintf(checkpoint, sizeof checkpoint, "%s/fairlead-checkpoint", place.path);
-    (void)unlink(checkpoint);
 }
 
 /* The child's main thread ends it at the worst moment: with this signal, or with an exit if that is 0. */
@@ -213,7 +212,7 @@ TEST(test_one_kill_while_loading_or_saving_delays_no_start)
     for (enum callback callback = LOAD; callback <= SAVE; callback++) {
         begin(callback == LOAD);
         for (int k = 0; k < 2; k++)
-            assert_int_equal(run_child('A', callback, SIGKILL), IN_CALLBACK);
+            assert_int_equal(run_child(callback == LOAD ? 'A' : 'B', callback, SIGKILL), IN_CALLBACK);
         place_remove(&place);
     }
 }
@@ -287,19 +286,29 @@ TEST(test_a_restart_loop_does_not_suspend_loading)
     restart_in_a_loop('A', LOAD);
 }
 
-TEST(test_a_member_goes_on_after_crashes_in_an_entry_that_its_program_has_applied)
+TEST(test_a_new_build_passes_its_trial_after_a_restart_loop)
+{
+    restart_in_a_loop('B', APPLY);
+    assert_true(has_passed_trial);
+    restart_in_a_loop('B', SAVE);
+    assert_true(has_passed_trial);
+}
+
+TEST(test_a_trial_goes_on_after_crashes_in_an_entry_that_its_build_has_applied)
 {
     begin(false);
-    crash_until_blamed('A', APPLY);
+    assert_int_equal(run_child('B', SAVE, 0), IN_CALLBACK);
+    crash_until_blamed('B', APPLY);
     may_stop = true;
-    expect_service('A');
+    expect_service('B');
+    assert_true(has_passed_trial);
 }
 
 TEST(test_a_callback_that_ends_the_process_is_caught)
 {
     for (enum callback callback = APPLY; callback <= LOAD; callback++) {
         begin(callback == LOAD);
-        crash_until_blamed('B', callback);
-        expect_service('C');
+        crash_until_blamed('A', callback);
+        expect_service('B');
     }
 }

@@ -1,5 +1,4 @@
-/* releases_test.c - replicas whose program changes: checkpoints, standing by, switches and cuts. */
-#include "base/acceptance.h"
+/* releases_test.c - replicas whose program changes: checkpoints, trials, standing by, switches and cuts. */
 #include "host/common/stamp.h"
 #include "host/node/snapshot_files.h"
 #include "support/abort_on_failure.h"
@@ -27,7 +26,7 @@ static void begin(int size, bool is_strict)
     faulty_begin(PORT, 1, size);
     for (int n = 0; n < size; n++) {
         faulty[n].application.is_canonical = true;
-        faulty[n].application.results_may_vary = !is_strict;
+        faulty[n].application.stops_if_results_differ = is_strict;
         restart(n, "a", 1);
     }
     faulty_write(0);
@@ -48,6 +47,12 @@ static const char *checkpoint_of(int n, bool is_part)
     static char path[FL__PATH_MAX];
     fl__checkpoint_path(faulty[n].directory, is_part, path);
     return path;
+}
+
+static void assert_serves(int n, uint64_t value, const char *verdict)
+{
+    assert_int_equal(faulty_read(n), value);
+    assert_string_equal(look(n)->report.verdict, verdict);
 }
 
 /* Leaves the files of a member that was killed just after a third write. */
@@ -74,7 +79,7 @@ TEST(test_a_lone_member_keeps_its_data_through_changes_and_a_rollback)
         restart(0, "b", 10);
         assert_int_equal(faulty_write(0), 12);
         restart(0, "b with a comment", 10);
-        assert_int_equal(faulty_read(0), 12);
+        assert_serves(0, 12, "passed");
         restart(0, "c", 100);
         assert_int_equal(faulty_read(0), 12);
         restart(0, "d", 1000);
@@ -82,56 +87,24 @@ TEST(test_a_lone_member_keeps_its_data_through_changes_and_a_rollback)
         restart(0, "a", 1);
         assert_int_equal(faulty_write(0), 1013);
         restart(0, "a", 1);
-        assert_int_equal(faulty_read(0), 1013);
+        assert_serves(0, 1013, "unchanged");
         faulty_end();
     }
 }
 
-/* No earlier write could show that the new build differs, as with a discount for large orders. */
-TEST(test_a_build_that_agrees_on_all_earlier_writes_stands_by_too)
+TEST(test_a_new_build_is_tried_on_the_writes_before_the_newest_snapshot)
 {
-    begin(3, true);
-    restart(2, "b", 1);
-    AWAIT(status_of(2).is_standing_by);
-    faulty[2].step = 10;
-    const int calls = faulty[2].calls[FL__CALLBACK_APPLY];
-    assert_int_equal(faulty_write(0), 3);
-    restart(1, "b", 10);
-    assert_int_equal(faulty_read(2), 3);
-    assert_int_equal(faulty[2].calls[FL__CALLBACK_APPLY], calls);
+    begin(1, true);
+    faulty_snapshot(0);
+    restart(0, "a with a comment", 1);
+    assert_serves(0, 2, "passed");
     faulty_end();
-}
-
-TEST(test_the_digits_of_a_build_claim_that_build)
-{
-    char label[64], digits[64];
-    faulty_begin(PORT, 1, 1);
-    restart(0, NULL, 1);
-    assert_int_equal(faulty_write(0), 1);
-    assert_int_equal(
-        fl_replica_describe_build(&faulty[0].options, &faulty[0].application, digits, sizeof digits), FL_OK);
-    assert_string_equal(look(0)->report.build, digits);
-    assert_int_equal(strlen(digits), 8);
-
-    faulty[0].troubles[FL__CALLBACK_SAVE] = TROUBLE_FAILS; /* So no switch could take the next write over. */
-    assert_int_equal(faulty_write(0), 2);
-    faulty_stop(0);
-    faulty[0].troubles[FL__CALLBACK_SAVE] = TROUBLE_NONE;
-    restart(0, digits, 1);
-    assert_int_equal(faulty_write(0), 3);
-    assert_false(has_logged(0, "stands by"));
-    faulty_end();
-
-    const struct fl_replica_options named = {.release = "v\n2", .build = "0123abcd"};
-    assert_int_equal(fl_replica_describe_build(&named, NULL, label, sizeof label), FL_OK);
-    assert_string_equal(label, "v?2 0123abcd");
-    assert_int_equal(fl_replica_describe_build(&(struct fl_replica_options){0}, NULL, label, sizeof label),
-                     FL_EINVAL);
 }
 
 TEST(test_a_canary_stands_by_and_a_majority_takes_over)
 {
     begin(3, true);
+    faulty_snapshot(2); /* The trial must begin before this one. */
     restart(2, "b", 10);
     AWAIT(status_of(2).is_standing_by);
     assert_false(status_of(2).is_ready);
@@ -154,39 +127,19 @@ TEST(test_a_canary_stands_by_and_a_majority_takes_over)
     faulty_end();
 }
 
-TEST(test_a_fixed_build_with_another_version_reads_locally_without_a_leader)
+TEST(test_a_build_with_another_checksum_passes_and_reads_locally_without_a_leader)
 {
     begin(3, true);
     for (int n = 0; n < 3; n++)
         faulty_stop(n);
     faulty_use_views(0);
     faulty[0].application.version = 2;
-    restart(0, "a", 1);
+    restart(0, "refactored", 1);
     assert_int_equal(fl_replica_read_local(faulty[0].replica, "", 0, PATIENCE_US, NULL, NULL), FL_OK);
     restart(1, "a", 1);
-    assert_int_equal(faulty_read(0), 2);
+    assert_serves(0, 2, "passed");
     assert_int_equal(faulty_write(1), 3);
-    assert_false(has_logged(0, "stands by"));
-    faulty_end();
-}
-
-TEST(test_a_member_stops_at_an_entry_of_a_higher_version)
-{
-    begin(1, true);
-    faulty[0].application.version = 2;
-    write_without_checkpoint();
-    faulty[0].application.version = 1;
-    const int calls = faulty[0].calls[FL__CALLBACK_APPLY];
-    restart(0, "a", 10);
-    AWAIT(strstr(look(0)->status.damage, "all members had version 2"));
-    assert_int_equal(faulty[0].calls[FL__CALLBACK_APPLY], calls);
-    faulty[0].application.version = 2;
-    restart(0, "a", 1);
-    assert_int_equal(faulty_read(0), 3);
-
-    faulty[0].application.version = 1; /* A rollback is a switch. */
-    restart(0, "b", 10);
-    assert_int_equal(faulty_write(0), 13);
+    assert_int_equal(look(0)->status.snapshot, 0);
     faulty_end();
 }
 
@@ -226,30 +179,25 @@ TEST(test_writes_that_no_checkpoint_has_need_the_old_build_or_an_operator)
     }
 }
 
-TEST(test_a_member_starts_from_its_checkpoint_so_a_changed_setting_rewrites_nothing)
+TEST(test_an_unchanged_build_whose_replay_differs_keeps_its_checkpoint)
 {
     begin(1, false);
     restart(0, "a", 10);
+    assert_serves(0, 2, "differs");
     assert_int_equal(faulty_write(0), 12);
     restart(0, "b", 10);
     assert_int_equal(faulty_read(0), 12);
     faulty_end();
 }
 
-TEST(test_a_checkpoint_that_load_refuses_is_saved_anew_after_the_replay)
+TEST(test_a_trial_that_only_reports_replays)
 {
-    begin(1, true);
+    begin(1, false);
+    faulty[0].options.trial_only_reports = true;
+    restart(0, "b", 10);
+    assert_serves(0, 20, "changed");
     restart(0, "a", 1);
-    assert_int_equal(faulty_read(0), 2);
-    faulty_stop(0);
-    struct stat refused, saved;
-    const int file = open(checkpoint_of(0, false), O_RDONLY | O_CLOEXEC); /* No new file gets its inode. */
-    assert_int_equal(fstat(file, &refused), 0);
-    faulty[0].refused_value = 2;
-    restart(0, "a", 1);
-    assert_int_equal(faulty_read(0), 2);
-    AWAIT(stat(checkpoint_of(0, false), &saved) == 0 && saved.st_ino != refused.st_ino);
-    close(file);
+    assert_serves(0, 2, "unchanged");
     faulty_end();
 }
 
@@ -269,6 +217,7 @@ TEST(test_without_an_intact_checkpoint_only_the_old_build_replays)
         harm_checkpoint(harm);
         restart(0, "b", 10);
         AWAIT(look(0)->report.cut_at != 0);
+        assert_string_equal(look(0)->report.verdict, "none");
         restart(0, "a", 1);
         assert_int_equal(faulty_read(0), 2);
         restart(0, "b", 10);
@@ -283,25 +232,20 @@ TEST(test_a_new_build_without_a_checksum_takes_over_and_replays_nothing)
     faulty[0].application.is_canonical = false;
     restart(0, "b", 10);
     assert_int_equal(faulty_write(0), 12);
+    assert_true(has_logged(0, "its state has no checksum"));
     faulty_end();
 }
 
-TEST(test_the_first_release_gets_the_build_of_a_majority)
+TEST(test_members_with_different_builds_form_a_cluster)
 {
     static const char *const builds[] = {"a", "b", "c"};
-    char text[1024];
     faulty_begin(PORT, 1, 3);
     for (int n = 0; n < 3; n++)
-        restart(n, builds[n], n == 0 ? 10 : 1);
+        restart(n, builds[n], 1);
     for (int n = 0; n < 3; n++)
-        AWAIT(has_logged(n, "the members of the new cluster have different builds"));
-    assert_int_equal(fl_replica_write(faulty[0].replica, "+", 1, 100000, NULL), FL_EUNAVAILABLE);
-    AWAIT(fl_replica_describe_standby(faulty[0].replica, text, sizeof text) == FL_OK &&
-          strstr(text, "one option `build`"));
-    restart(2, "b", 1);
-    assert_int_equal(faulty_write(1), 1);
-    AWAIT(status_of(0).is_standing_by);
-    assert_int_equal(faulty[0].calls[FL__CALLBACK_APPLY], 0);
+        assert_int_equal(faulty_read(n), 0);
+    for (int n = 0; n < 3; n++)
+        assert_int_equal(faulty_write(n), n + 1);
     faulty_end();
 }
 
@@ -334,36 +278,21 @@ TEST(test_a_majority_that_cannot_load_the_state_causes_no_switch)
     faulty_end();
 }
 
-static const char *acceptance_of(fl_index entry)
+TEST(test_other_results_after_the_checkpoint_bar_a_build_that_has_passed)
 {
-    static char path[FL__PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/" FL__ACCEPTANCE_PREFIX "%" PRIu64, faulty[0].directory, entry);
-    return path;
-}
-
-TEST(test_a_file_accepts_only_its_own_cut_and_the_changed_results_are_counted)
-{
-    for (uint64_t step = 1; step <= 2; step++) {
-        begin(1, true);
-        restart(0, "a", 1);
-        assert_int_equal(mkdir(checkpoint_of(0, true), 0700), 0);
-        for (int k = 0; k < 3; k++)
-            faulty_write(0);
-        AWAIT(look(0)->agreed == look(0)->status.last); /* The log has the digest of the last write. */
-        faulty_stop(0);
-        assert_int_equal(rmdir(checkpoint_of(0, true)), 0);
-        restart(0, "b", step);
-        AWAIT(has_logged(0, " --accept --dir "));
-        const fl_index cut_at = look(0)->report.cut_at;
-        assert_int_equal(close(creat(acceptance_of(cut_at + 1), 0600)), 0);
-        assert_int_equal(fl_replica_read(faulty[0].replica, "", 0, 500000, NULL) == FL_OK, false);
-        assert_int_equal(close(creat(acceptance_of(cut_at), 0600)), 0);
-        assert_int_equal(faulty_read(0), 2 + 3 * step);
-        AWAIT(has_logged(0, step == 1 ? "0 of 3 recorded results have changed, and 0 further"
-                                      : "3 of 3 recorded results have changed, and 0 further"));
-        assert_int_equal(access(acceptance_of(cut_at), F_OK), -1);
-        faulty_end();
-    }
+    begin(1, true);
+    restart(0, "a", 1);
+    assert_int_equal(faulty_read(0), 2);
+    assert_int_equal(mkdir(checkpoint_of(0, true), 0700), 0);
+    faulty[0].step = 5; /* Like a branch that no earlier write has taken, and that the next build changes. */
+    assert_int_equal(faulty_write(0), 7);
+    faulty_stop(0);
+    assert_int_equal(rmdir(checkpoint_of(0, true)), 0);
+    restart(0, "b", 1);
+    AWAIT(look(0)->report.cut_at != 0);
+    assert_true(has_logged(0, "which has passed its trial"));
+    assert_string_equal(look(0)->report.verdict, "changed");
+    faulty_end();
 }
 
 TEST(test_a_rollback_resumes_a_closed_release_whose_state_cannot_be_saved)
@@ -378,7 +307,23 @@ TEST(test_a_rollback_resumes_a_closed_release_whose_state_cannot_be_saved)
     faulty_end();
 }
 
-TEST(test_a_third_build_goes_on_standing_by_after_a_switch)
+TEST(test_a_canary_that_has_diverged_copies_the_state_after_its_rollback)
+{
+    begin(3, false);
+    faulty[2].application.version = 2; /* So that no comparison repairs it. */
+    restart(2, "b", 1);
+    assert_serves(2, 2, "passed");
+    faulty[2].step = 10;
+    assert_int_equal(faulty_write(0), 3);
+    assert_int_equal(faulty_read(2), 12);
+    restart(2, "a", 1);
+    for (int n = 2; n >= 0; n--)
+        assert_int_equal(faulty_read(n), 3);
+    assert_false(has_logged(0, "stands by"));
+    faulty_end();
+}
+
+TEST(test_a_build_that_has_failed_its_trial_stays_barred_after_a_switch)
 {
     begin(3, false);
     for (int n = 0; n < 3; n++) {
@@ -412,20 +357,18 @@ TEST(test_a_switch_keeps_the_writes_before_a_failed_entry_and_voids_that_entry)
     faulty_end();
 }
 
-TEST(test_the_previous_build_stands_by_on_an_empty_disk)
+TEST(test_a_member_with_an_empty_disk_is_tried_against_the_checkpoint_of_another)
 {
-    begin(3, true);
-    for (int n = 0; n < 3; n++)
-        restart(n, "b", 10);
-    assert_int_equal(faulty_write(0), 12);
-    faulty_stop(2);
-    faulty[2].directory[strlen(faulty[2].directory) - 2] = 'm';
-    restart(2, "a", 1);
-    AWAIT(status_of(2).is_standing_by);
-    assert_int_not_equal(fl_replica_read_local(faulty[2].replica, "", 0, 100000, NULL, NULL), FL_OK);
-    restart(2, "b", 10);
-    assert_int_equal(faulty_read(2), 12);
-    faulty_end();
+    for (uint64_t step = 1; step <= 2; step++) {
+        begin(3, true);
+        AWAIT(look(0)->report.checkpoint != 0 && look(1)->report.checkpoint != 0);
+        faulty_stop(2);
+        faulty[2].directory[strlen(faulty[2].directory) - 2] = 'm';
+        restart(2, "b", step);
+        AWAIT(status_of(2).is_ready || status_of(2).is_standing_by);
+        assert_string_equal(look(2)->report.verdict, step == 1 ? "passed" : "changed");
+        faulty_end();
+    }
 }
 
 /* ---------------------------------------------------------------------------------------------- handovers */
@@ -490,7 +433,115 @@ TEST(test_the_probe_fails_while_standbys_have_different_builds)
     faulty_end();
 }
 
-/* ---------------------------------------------------------------------------- members that lack the state */
+/* ------------------------------------------------------------------------------------------- fingerprints */
+
+static bool (*save_counter)(void *state, struct fl_output *out);
+
+static uint64_t checksum_nothing(void *state)
+{
+    (void)state;
+    return 1;
+}
+
+static bool save_with_fingerprint(void *state, struct fl_output *out)
+{
+    fl_output_set_fingerprint(out, 1 + ((const struct faulty_state *)state)->value);
+    return save_counter(state, out);
+}
+
+/* Like a binding, the program has a checksum that leaves the counter out. */
+static void begin_with_fingerprints(int size)
+{
+    faulty_begin(PORT, 1, size);
+    save_counter = faulty[0].application.save;
+    for (int n = 0; n < size; n++) {
+        faulty[n].application.save = save_with_fingerprint;
+        faulty[n].application.checksum = checksum_nothing;
+        restart(n, "a", 1);
+    }
+    assert_int_equal(faulty_write(0), 1);
+}
+
+TEST(test_only_the_fingerprint_acquits_a_build_that_has_one)
+{
+    begin_with_fingerprints(1);
+    restart(0, "a with a comment", 1);
+    assert_serves(0, 1, "passed");
+    restart(0, "b", 10);
+    assert_int_equal(faulty_write(0), 11);
+    restart(0, "b", 100);
+    assert_serves(0, 11, "differs");
+    faulty_end();
+}
+
+TEST(test_a_borrowed_reference_needs_its_fingerprint_too)
+{
+    for (uint64_t step = 1; step <= 2; step++) {
+        begin_with_fingerprints(3);
+        faulty_stop(2);
+        faulty[2].directory[strlen(faulty[2].directory) - 2] = 'm'; /* An empty disk. */
+        restart(2, "b", step);
+        if (step == 1)
+            assert_serves(2, 1, "passed");
+        else
+            AWAIT(has_logged(2, "does not exactly match") && status_of(2).is_standing_by);
+        faulty_end();
+    }
+}
+
+TEST(test_the_base_of_a_switch_is_not_the_state_of_a_barred_build)
+{
+    begin_with_fingerprints(3);
+    assert_int_equal(faulty_read(2), 1);
+    restart(2, "b", 1);
+    assert_serves(2, 1, "passed");
+    faulty[2].step =
+        10; /* Like a branch that no earlier write has taken. No checksum shows the difference. */
+    assert_int_equal(faulty_write(0), 2);
+    assert_int_equal(faulty_read(2), 11);
+    faulty_snapshot(2); /* Now the barred build's state is not older than any other. */
+    assert_int_equal(faulty_read(1), 2);
+    restart(1, "b", 10);
+    AWAIT(has_logged(2, "has taken over the data"));
+    assert_int_equal(faulty_read(2), 2);
+    assert_int_equal(faulty_read(1), 2);
+    faulty_end();
+}
+
+TEST(test_a_build_that_has_passed_names_the_later_writes_that_it_runs)
+{
+    begin(1, true);
+    write_without_checkpoint();
+    restart(0, "a with a comment", 1);
+    assert_serves(0, 3, "passed");
+    assert_true(has_logged(0, "runs the later writes untried"));
+    restart(0, "a with another comment", 1);
+    assert_serves(0, 3, "passed");
+    assert_false(has_logged(0, "untried"));
+    faulty_end();
+}
+
+TEST(test_a_refused_save_is_a_reference_for_the_build_that_repairs_it)
+{
+    for (uint64_t step = 1; step <= 2; step++) {
+        begin_with_fingerprints(1);
+        faulty_snapshot(0);
+        faulty[0].troubles[FL__CALLBACK_SAVE] = TROUBLE_FAILS;
+        assert_int_equal(faulty_write(0), 2);
+        faulty_stop(0);
+        faulty[0].troubles[FL__CALLBACK_SAVE] = TROUBLE_NONE;
+        restart(0, "b", step);
+        if (step == 1)
+            assert_serves(0, 2, "passed");
+        else
+            AWAIT(look(0)->report.cut_at != 0);
+        assert_true(step == 1 || has_logged(0, "which the previous build could not save"));
+        faulty_end();
+    }
+}
+
+/* ----------------------------------------------------------------------------- members that lack the
+ * state */
 
 static void restart_with_release(int n, const char *release, const char *build, uint64_t step)
 {
@@ -508,10 +559,10 @@ static void take_common_snapshot(void)
     AWAIT(look(1)->status.snapshot >= snapshot && look(2)->status.snapshot >= snapshot);
 }
 
-TEST(test_a_release_resumes_if_a_majority_cannot_load_a_snapshot)
+TEST(test_a_release_resumes_if_a_majority_cannot_load_a_snapshot_for_its_trial)
 {
     begin(3, true);
-    for (int n = 0; n < 3; n++) /* This release has a base, so each start begins with a load. */
+    for (int n = 0; n < 3; n++) /* This release has a base, so each of its trials begins with a load. */
         restart_with_release(n, "v2", "a", 1);
     assert_int_equal(faulty_write(0), 3);
     take_common_snapshot();
@@ -532,6 +583,7 @@ TEST(test_a_release_resumes_if_a_majority_cannot_load_a_snapshot)
         restart_with_release(n, "v2", "c", 100);
         AWAIT(has_logged(n, "cannot restore its state"));
         AWAIT(awaits(n, "Correct the program"));
+        assert_string_equal(look(n)->report.verdict, "on_trial");
     }
     restart(0, "a", 1);
     assert_int_equal(faulty_write(0), 5);
@@ -597,16 +649,18 @@ TEST(test_a_restart_on_a_full_disk_keeps_the_last_good_snapshot_beside_a_refused
     promote_refused_checkpoint(true, good); /* No release opens, so the good snapshot stays useful. */
     restart(0, "a", 1);
     assert_full_disk_keeps(good, "cannot use its snapshot");
+    restart(0, "a with a comment", 1); /* Its trial begins with the good snapshot, and loads no other. */
+    assert_full_disk_keeps(good, "has passed its trial");
     faulty_end();
 }
 
-TEST(test_a_full_disk_gives_up_the_older_of_two_usual_snapshots_after_a_restart)
+TEST(test_a_full_disk_gives_up_the_older_of_two_usual_snapshots_after_a_trial)
 {
     begin(3, true);
     take_common_snapshot();
     assert_int_equal(faulty_write(0), 3);
     take_common_snapshot();
-    restart(0, "a", 1);
+    restart(0, "a with a comment", 1);
     AWAIT(fl_replica_with_node(faulty[0].replica, lack_space, NULL) == FL_OK &&
           has_logged(0, "keeps only the snapshot"));
     faulty_end();
@@ -642,39 +696,7 @@ TEST(test_a_release_does_not_open_on_one_copy_while_a_voter_is_away)
     faulty_end();
 }
 
-TEST(test_a_leader_with_the_old_build_hands_over_before_the_next_release_opens)
-{
-    begin(3, true);
-    for (int n = 0; n < 2; n++)
-        block_snapshot_files(n); /* The standbys cannot fetch the base, so the release stays closed. */
-    restart(0, "b", 10);
-    faulty_stop(1);
-    assert_int_equal(faulty_write(2), 3);
-    restart(1, "b", 10);
-    AWAIT(has_logged(2, "switches to a new release"));
-    AWAIT(has_logged(2, "transfers the leadership") || look(2)->status.role != FL_LEADER);
-    faulty_end();
-}
-
-/* On a busy machine, no follower may be fit just then. So the test repeats the stop until one was. */
-static bool hands_over_at_its_stop(int n)
-{
-    if (!status_of(n).is_leader)
-        return false;
-    faulty_stop(n);
-    const bool has_handed_over = has_logged(n, "transfers the leadership");
-    faulty_start(n);
-    return has_handed_over;
-}
-
-TEST(test_a_leader_hands_over_when_it_stops)
-{
-    begin(3, true);
-    AWAIT(hands_over_at_its_stop(0) || hands_over_at_its_stop(1) || hands_over_at_its_stop(2));
-    faulty_end();
-}
-
-/* The member has the base and the release's build, so it never stands by. M1 in mode.h is asserted. */
+/* The member has the base and an admitted build, so it never stands by. M2 in mode.h is asserted. */
 TEST(test_a_member_that_has_missed_a_switch_and_its_rollback_goes_on_running)
 {
     begin(3, true);
@@ -688,7 +710,7 @@ TEST(test_a_member_that_has_missed_a_switch_and_its_rollback_goes_on_running)
     }
     restart(2, "a", 1);
     assert_int_equal(faulty_write(2), 3);
-    assert_int_equal(faulty_read(2), 3);
+    assert_serves(2, 3, "none");
     assert_false(has_logged(2, "stands by"));
     faulty_end();
 }

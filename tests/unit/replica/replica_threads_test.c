@@ -232,13 +232,10 @@ static bool survives_replay(void)
 
 TEST(test_a_command_that_crashes_each_replay_soon_stops_the_member_instead)
 {
-    char checkpoint[FL__PATH_MAX];
     int crash_count = 0;
     begin();
     faulty_write(0);
     faulty_stop(0);
-    fl__checkpoint_path(faulty[0].directory, false, checkpoint);
-    assert_int_equal(unlink(checkpoint), 0);
     while (!survives_replay())
         assert_true(++crash_count <= 2 * FL__DEATHS_MAX);
     faulty_end();

@@ -1,5 +1,4 @@
 /* results_test.c - a replica whose program computes other results than its callers were told. */
-#include "host/common/stamp.h"
 #include "log/log.h"
 #include "support/abort_on_failure.h"
 #include "support/faulty_replicas.h"
@@ -13,7 +12,7 @@ static void begin(int size, bool is_strict, bool is_compared)
 {
     faulty_begin(PORT, 1, size);
     for (int n = 0; n < size; n++) {
-        faulty[n].application.results_may_vary = !is_strict;
+        faulty[n].application.stops_if_results_differ = is_strict;
         faulty[n].application.is_canonical = is_compared;
         faulty[n].application.version = 2;
         faulty_start(n);
@@ -34,13 +33,9 @@ static fl_index write_and_await_check(int n, int last)
     return agreed;
 }
 
-/* The member loses its checkpoint, so that it replays the log after its snapshot. */
 static void restart(int n, uint64_t step)
 {
-    char checkpoint[FL__PATH_MAX];
     faulty_stop(n);
-    fl__checkpoint_path(faulty[n].directory, false, checkpoint);
-    (void)unlink(checkpoint);
     faulty[n].step = step;
     faulty_start(n);
 }
@@ -115,7 +110,7 @@ TEST(test_results_that_only_one_member_has_accepted_stay_reported)
     faulty_end();
 }
 
-TEST(test_if_results_may_vary_a_faulty_release_on_all_members_is_reported_and_saves_nothing)
+TEST(test_without_the_option_a_faulty_release_on_all_members_is_reported_and_saves_nothing)
 {
     begin(3, false, true);
     write_and_await_check(0, 2);
@@ -136,7 +131,7 @@ TEST(test_if_results_may_vary_a_faulty_release_on_all_members_is_reported_and_sa
 
 TEST(test_a_majority_reports_an_overruled_caller_whose_state_it_cannot_compare)
 {
-    begin(3, false, true);
+    begin(3, true, true);
     faulty[0].application.version = 3;
     restart(0, 5);
     assert_int_equal(faulty_write(0), 5);
@@ -153,24 +148,22 @@ static bool save_with_gaps(void *state, struct fl_output *out)
     return plain_save(state, out);
 }
 
-TEST(test_a_majority_with_gaps_does_not_outvote_the_state_of_a_complete_member)
+TEST(test_a_majority_with_gaps_outvotes_neither_the_state_nor_the_results_of_a_complete_member)
 {
     faulty_begin(PORT, 1, 3);
     plain_save = faulty[0].application.save;
     faulty[0].step = 5;
     for (int n = 0; n < 3; n++) {
-        faulty[n].application.is_canonical = true;
+        faulty[n].application.stops_if_results_differ = faulty[n].application.is_canonical = true;
         faulty[n].application.save = save_with_gaps;
         faulty_start(n);
     }
     for (int n = 0; n < 3; n++)
         assert_int_equal(faulty_read(n), 0);
     assert_int_equal(faulty_write(1), 1);
-    AWAIT(look(0)->report.has_stopped); /* The caller got another result, so an operator must agree. */
-    assert_int_equal(faulty_skip(0, FL_SKIP_ACCEPT), FL_OK);
     for (int n = 1; n < 3; n++)
-        AWAIT(has_logged(n, "ends the quarantine"));
-    assert_false(has_logged(0, "quarantines"));
+        AWAIT(has_logged(n, "ends the quarantine") || has_logged(0, "has stopped"));
+    assert_false(has_logged(0, "has stopped") || has_logged(0, "quarantines"));
     for (int n = 0; n < 3; n++)
         assert_int_equal(faulty_read(n), 5);
     faulty_end();
@@ -266,7 +259,7 @@ TEST(test_a_member_that_cannot_be_compared_stops_when_a_majority_has_the_recorde
         begin(3, true, is_compared);
         faulty_stop(2);
         write_and_await_check(0, 1);
-        faulty[2].application.version = 3;
+        faulty[2].application.version = 1;
         restart(2, 5);
         while (!look(2)->report.has_stopped)
             assert_serves_nothing(2);
@@ -277,122 +270,63 @@ TEST(test_a_member_that_cannot_be_compared_stops_when_a_majority_has_the_recorde
     }
 }
 
-TEST(test_one_of_two_members_without_checksums_stops_and_can_copy_the_other_state)
+TEST(test_without_a_majority_for_either_side_a_member_warns_and_goes_on)
 {
     begin(2, true, false);
     faulty[1].step = 5;
     faulty_write(0);
-    AWAIT(look(1)->report.has_stopped);
-    assert_serves_nothing(1);
-    assert_int_equal(faulty_read(0), 1);
-    faulty[1].step = 1;
-    assert_int_equal(faulty_skip(1, FL_SKIP_COPY), FL_OK);
-    assert_int_equal(faulty_read(1), 1);
+    AWAIT(has_logged(1, "serves again, although no majority has decided"));
+    assert_int_equal(faulty_read(1), 5);
+    assert_int_not_equal(look(1)->report.differs, 0);
+    faulty_snapshot(1);
     faulty_end();
 }
 
-TEST(test_a_member_stays_in_doubt_until_a_missing_voter_returns)
-{
-    begin(3, true, false);
-    faulty_stop(2);
-    faulty[1].step = 5;
-    write_and_await_check(0, 0);
-    AWAIT(look(1)->report.is_in_doubt);
-    assert_serves_nothing(1);
-    faulty_start(2);
-    while (!look(1)->report.has_stopped)
-        assert_serves_nothing(1);
-    faulty_end();
-}
-
-TEST(test_a_voter_that_returns_decides_a_dispute_without_another_write)
+TEST(test_a_voter_that_returns_decides_about_a_difference_without_another_write)
 {
     begin(3, true, true);
     faulty_stop(2);
     faulty[1].step = 5;
     write_and_await_check(0, 0);
-    for (int n = 0; n < 2; n++) {
-        AWAIT(look(n)->status.disputed != 0);
-        assert_serves_nothing(n);
-    }
+    AWAIT(has_logged(1, "although no majority has decided"));
     faulty_start(2);
     AWAIT(has_logged(1, "quarantines its state"));
     faulty[1].step = 1;
+    AWAIT(look(1)->report.differs == 0);
+    assert_int_equal(faulty_read(1), 1);
+    faulty_end();
+}
+
+TEST(test_the_majority_wins_over_the_member_that_has_answered_and_reports_that)
+{
+    begin(3, true, true);
+    faulty[0].step = 5;
+    assert_int_equal(faulty_write(0), 5);
+    AWAIT(look(1)->report.overruled != 0 && look(2)->report.overruled != 0);
+    AWAIT(has_logged(0, "keeps its outvoted state as the backup"));
     for (int n = 0; n < 3; n++)
         assert_int_equal(faulty_read(n), 1);
     faulty_end();
 }
 
-static void choose(void *context, struct fl_node *node)
-{
-    struct fl_node_status status;
-    fl_node_status(node, &status);
-    *(int *)context = fl_node_skip(node, status.disputed, FL_SKIP_ACCEPT, NULL);
-}
-
-TEST(test_a_program_chooses_either_of_two_disputed_states)
-{
-    for (int chosen = 0; chosen < 2; chosen++) {
-        int result = FL_EINVAL;
-        begin(2, true, true);
-        faulty[1].step = 5;
-        faulty_write(0);
-        for (int n = 0; n < 2; n++)
-            AWAIT(has_logged(n, "rebuilds its state"));
-        assert_int_equal(fl_replica_with_node(faulty[chosen].replica, choose, &result), FL_OK);
-        assert_int_equal(result, FL_OK);
-        for (int n = 0; n < 2; n++)
-            assert_int_equal(faulty_read(n), chosen == 0 ? 1 : 5);
-        faulty_end();
-    }
-}
-
-TEST(test_a_majority_that_contradicts_the_caller_stops_unless_results_may_vary)
+TEST(test_results_that_differ_harmlessly_stop_no_member)
 {
     for (int is_strict = 0; is_strict <= 1; is_strict++) {
         begin(3, is_strict, true);
-        faulty[0].step = 5;
-        assert_int_equal(faulty_write(0), 5);
-        for (int n = 1; n < 3; n++)
-            AWAIT(is_strict ? look(n)->report.has_stopped : look(n)->report.overruled != 0);
-        for (int n = 1; n < 3 && is_strict; n++) {
-            assert_serves_nothing(n);
-            assert_int_equal(faulty_skip(n, FL_SKIP_ACCEPT), FL_OK);
-        }
-        AWAIT(has_logged(0, "keeps its outvoted state as the backup"));
         for (int n = 0; n < 3; n++)
-            assert_int_equal(faulty_read(n), 1);
+            faulty[n].noise = (uint64_t)n;
+        for (uint64_t value = 1; value <= 6; value++)
+            assert_int_equal(faulty_write((int)value % 3), value + value % 3);
+        for (int n = 0; n < 3; n++) {
+            AWAIT(has_logged(n, "as harmless"));
+            assert_int_equal(faulty_read(n), 6);
+            assert_int_equal(look(n)->report.differs + look(n)->report.overruled, 0);
+        }
         faulty_end();
     }
 }
 
-TEST(test_results_that_may_vary_stop_no_member)
-{
-    begin(3, false, true);
-    for (int n = 0; n < 3; n++)
-        faulty[n].noise = (uint64_t)n;
-    for (uint64_t value = 1; value <= 6; value++)
-        assert_int_equal(faulty_write((int)value % 3), value + value % 3);
-    for (int n = 0; n < 3; n++) {
-        AWAIT(has_logged(n, "as harmless"));
-        assert_int_equal(faulty_read(n), 6);
-        assert_int_equal(look(n)->report.differs + look(n)->report.overruled, 0);
-    }
-    faulty_end();
-}
-
-TEST(test_a_strict_member_with_the_callers_state_goes_on_and_names_the_option)
-{
-    begin(3, true, true);
-    faulty[2].noise = 1;
-    faulty_write(0);
-    AWAIT(has_logged(2, "serves again"));
-    assert_true(has_logged(2, "results_may_vary") && has_logged(2, "stops_if_results_differ=False"));
-    assert_int_equal(faulty_read(2), 1);
-    faulty_end();
-}
-
-TEST(test_if_results_may_vary_a_difference_is_only_reported)
+TEST(test_without_the_option_a_difference_is_only_reported)
 {
     begin(1, false, false);
     write_and_await_check(0, 0);
@@ -417,12 +351,9 @@ TEST(test_a_state_that_differs_behind_equal_results_is_found_without_a_snapshot)
 
 TEST(test_a_member_that_replaces_its_disk_keeps_the_lowest_version_from_rising)
 {
-    faulty_begin(PORT, 1, 3);
-    for (int n = 0; n < 3; n++) {
-        faulty[n].application.results_may_vary = faulty[n].application.is_canonical = true;
-        faulty[n].application.version = n == 2 ? 1 : 2;
-        faulty_start(n);
-    }
+    begin(3, false, true);
+    faulty[2].application.version = 1;
+    restart(2, 1);
     faulty_write(2);
     while (look(0)->status.compacted == 0 || look(1)->status.compacted == 0) { /* So that load() is needed. */
         faulty_write(0);

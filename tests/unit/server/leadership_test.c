@@ -28,8 +28,8 @@ TEST(test_each_reason_against_a_transfer_has_its_text_and_code)
     struct fl_io_stream *client = client_connect(world);
     world->node->refuse_transfer = FL_EREFUSED;
     for (unsigned k = 1; k < sizeof expected / sizeof *expected; k++) {
-        if (!expected[k][0])
-            continue; /* This number is not in use. */
+        if (k == FL_INELIGIBLE_VERSION)
+            continue; /* No node gives this reason. */
         world->node->eligibility[1] = (enum fl_eligibility)k;
         expect_part(client, "FAIRLEAD TRANSFER n2", expected[k][0]);
         expect_part(client, "FAIRLEAD TRANSFER n2", expected[k][1]);

@@ -13,8 +13,8 @@
 TEST(test_only_wrong_states_are_quarantined_and_they_are_replaced)
 {
     const uint64_t count = seeds_count(12, 250);
-    uint64_t replaced = 0, chosen = 0;
-    for (uint64_t run = 1; run <= count || ((replaced == 0 || chosen == 0) && run <= RUNS_MAX); run++) {
+    uint64_t replaced = 0;
+    for (uint64_t run = 1; run <= count || (replaced == 0 && run <= RUNS_MAX); run++) {
         struct fl_sim_options options;
         struct fl_sim_result result;
         fl_sim_options_init(&options);
@@ -24,8 +24,7 @@ TEST(test_only_wrong_states_are_quarantined_and_they_are_replaced)
         if (result.failed)
             fail_msg("seed %" PRIu64 ": %s", options.seed, result.text);
         replaced += fl_sim_has_mark(&result, FL__MARK_OUTVOTED_REPLACED);
-        chosen += fl_sim_has_mark(&result, FL__MARK_STATE_CHOSEN);
     }
     print_message("%" PRIu64 " runs replaced a quarantined state\n", replaced);
-    assert_true(replaced > 0 && chosen > 0);
+    assert_true(replaced > 0);
 }
